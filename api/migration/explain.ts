@@ -1,6 +1,7 @@
 /** Troubleshooting advice for each condition reason in M1.4. */
 import { isLegacySendFailure, parseLegacyInterruption } from './legacy.js';
 import { CLUSTER_ANNOTATIONS } from './names.js';
+import { REQUEST_TOO_OLD } from './requests.js';
 import { findMigrationCondition } from './run-record.js';
 import type { Migration } from './schema.js';
 import { isMigrationEndPhase, MIGRATION_STAGES } from './stages.js';
@@ -35,7 +36,7 @@ const ADVICE: Record<string, string> = {
   HubClusterInvalid: `${UNCHANGED} Fix the hub or its agent as described in the message; "drover migration agents" lists the hubs. ${CREATE_NEW}`,
   ClusterNotFound: `${UNCHANGED} Compare the cluster names, or the Placement's decisions, with the ManagedClusters on the source. ${CREATE_NEW}`,
   ClusterConflict: `${UNCHANGED} Exclude the cluster, or delete the object from the target if it is a leftover. ${CREATE_NEW}`,
-  ClusterValidateFailed: `${UNCHANGED} "drover migration clusters NAME" shows the reason for each cluster; fix or exclude those clusters. ${CREATE_NEW}`,
+  ClusterValidateFailed: `${UNCHANGED} "drover migration clusters NAME" shows the reason for each cluster; fix or exclude those clusters, or accept what the message names. ${CREATE_NEW}`,
   ResourceValidated: `${UNCHANGED} Check that both agents are running and can reach their hubs and Temporal. ${CREATE_NEW}`,
   ResourceInitialized: `No cluster has left the source. Check the target's managed-serviceaccount add-on and the agents' permissions. ${CREATE_NEW}`,
   ResourceDeployed: `No cluster has left the source. Check the target's agent and any requests that its API server rejects. ${CREATE_NEW}`,
@@ -44,6 +45,7 @@ const ADVICE: Record<string, string> = {
     'Some clusters may not be connected to any hub. Restore the hubs, agents and klusterlets, then run: drover migration rollback NAME',
   ResourceCleaned:
     'Clusters that reached the target stay there, but the cleanup is incomplete. Fix the cause, then run: drover migration clean NAME',
+  [REQUEST_TOO_OLD]: `${UNCHANGED} If the clusters should stay, remove the migration from Git and delete it.`,
   AgentUnreachable:
     "Start the agent or fix its connection to Temporal. The migration resumes automatically if that happens before the stage's deadline.",
   NoWorker: 'Start the component named in the message. The migration resumes automatically.',

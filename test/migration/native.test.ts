@@ -9,7 +9,12 @@ import { poll } from '../support/poll.js';
 import { ANNOTATIONS, LABELS } from '../../api/core/group.js';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
 import { readHubLink } from '../../api/migration/hub-link.js';
-import { GLOBAL_HUB_NAMESPACE, MIGRATION_MARK, MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
+import {
+  CLUSTER_ANNOTATIONS,
+  GLOBAL_HUB_NAMESPACE,
+  MIGRATION_MARK,
+  MIGRATION_ANNOTATIONS,
+} from '../../api/migration/names.js';
 import { findMigrationCondition } from '../../api/migration/run-record.js';
 import { applyCrds } from '../../local/apply.js';
 import { buildSchemalessCrd } from '../../local/hubs/objects.js';
@@ -125,6 +130,50 @@ describe('migrating clusters', () => {
     await migration.event('RequestIgnored');
   });
 
+  it('moves a cluster once the target has its ManifestWorks, or their loss is accepted [M7.3] [M7.4] [M7.5]', async () => {
+    const [kept, lost = ''] = await environment.clusters(2);
+    const [source, target] = [environment.hub('hub-a'), environment.hub('hub-b')];
+    const work = (namespace: string, name = 'shop') => ({
+      ...HUB_KINDS.work,
+      metadata: { namespace, name },
+      spec: {},
+    });
+    for (const one of [work(kept), work(lost, 'addon-volsync-deploy-0')]) await source.create(one);
+    const config = {
+      ...HUB_KINDS.klusterletConfig,
+      metadata: { name: lost },
+      spec: { priorityClassName: 'high' },
+    };
+    await source.create(config);
+    const annotations = { [CLUSTER_ANNOTATIONS.klusterletConfig]: lost };
+    await source.patch(
+      { ...HUB_KINDS.cluster, name: lost },
+      { metadata: { annotations } },
+      { kind: 'merge' },
+    );
+    const route = `${kept} ${lost} --from hub-a --to hub-b`;
+    const hubsOf = async () => {
+      const { clusters } = await environment.oracle();
+      return [clusters[kept], clusters[lost]];
+    };
+
+    expect(await drover(`migration run ${route} --watch --yes`)).toMatchObject({ code: 1 });
+    expect(await hubsOf()).toEqual(['hub-a', 'hub-a']);
+    await target.create({ ...HUB_KINDS.namespace, metadata: { name: kept } });
+    await target.create(work(kept));
+    const entries = `WorksStayBehind:${lost},KlusterletSettingsStayBehind:${lost}`;
+    expect(await drover(`migration preflight ${route}`)).toMatchObject({
+      code: 1,
+      out: expect.stringContaining(`accept=${entries}`),
+    });
+    expect(await drover(`migration run ${route} --accept ${entries} --watch --yes`)).toMatchObject({
+      code: 0,
+    });
+    expect(await hubsOf()).toEqual(['hub-b', 'hub-b']);
+    expect(await target.get({ ...HUB_KINDS.work, namespace: kept, name: 'shop' })).toBeDefined();
+    await source.delete({ ...HUB_KINDS.klusterletConfig, name: lost });
+  });
+
   it('keeps the seven of ten clusters that arrived, and rolls back the other three [M1.7] [M3.6] [M5.3] [M6.1] [M7.2]', async () => {
     const [good, bad] = await Promise.all([
       environment.clusters(7),
@@ -236,6 +285,25 @@ describe('the queue', () => {
     await recordMigrationHistories(environment.temporal, await migration.workflowId(), 'requested-rollback');
   });
 
+  it('holds a migration that Git creates again after its deletion, without blocking others [M2.7]', async () => {
+    const metadata = { name: randomName('git'), labels: { 'kustomize.toolkit.fluxcd.io/name': 'fleet' } };
+    const { cluster, migration: first } = await startHeldMigration(metadata);
+    await environment.global.delete(first.key);
+    await first.gone();
+    await environment.setDelays([cluster], { reconnect: '0s' });
+
+    const again = await environment.migrate([cluster], {}, metadata);
+    await again.event('RequestTooOld');
+    const other = await environment.migrate(await environment.clusters(1));
+    expect((await other.ended()).status?.phase).toBe('Completed');
+    expect(reasonsOf(await again.read())).toEqual({ phase: 'Pending', Progressing: 'RequestTooOld' });
+    expect((await environment.oracle()).clusters[cluster]).toBe('hub-a');
+
+    await again.annotate({ [MIGRATION_ANNOTATIONS.requestedAt]: new Date().toISOString() });
+    expect((await again.ended()).status?.phase).toBe('Completed');
+    expect(await again.audit()).toEqual([]);
+  });
+
   it('starts nothing while the Global Hub manager has replicas, and fails a migration that the manager started [M2.6]', async () => {
     const labels = { app: 'manager' };
     const manager = {
@@ -285,15 +353,19 @@ describe('deletion', () => {
     const target = environment.hub('hub-b');
     const namespace = { ...HUB_KINDS.namespace, name: cluster };
     if (phase === 'Validating') await environment.kill('hubAgent', 'hub-b');
-    if (phase === 'Initializing') await environment.setDelays(['hub-b'], { token: 'never' });
+    if (phase === 'Initializing' || phase === 'Deploying')
+      await environment.setDelays(['hub-b'], { token: 'never' });
+    const migration = await environment.migrate([cluster]);
     if (phase === 'Deploying') {
+      // Deploying waits for a namespace that began to terminate after Validating.
+      await migration.waitForMessage('ResourceInitialized', '');
       await target.create({
         ...HUB_KINDS.namespace,
         metadata: { name: cluster, finalizers: ['example.com/held'] },
       });
       await target.delete(namespace);
+      await environment.setDelays(['hub-b'], { token: '0s' });
     }
-    const migration = await environment.migrate([cluster]);
     if (phase === 'Rollbacking') await environment.waitUntilFlipped(cluster).then(migration.cancel);
     expect((await migration.waitForMessage(type, '')).status?.phase).toBe(phase);
     await environment.global.delete(migration.key);
@@ -316,6 +388,29 @@ describe('deletion', () => {
     await migration.gone();
     expect(await migration.event('CompensationIncomplete')).toEqual([expect.stringContaining(cluster)]);
     await poll(migration.locks, (locks) => locks.length === 0);
+    expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
+  });
+
+  it('is rejected while clusters are pending, until a rollback has finished them [M6.3]', async () => {
+    const { migration } = await startHeldMigration();
+    await environment.temporal.workflow.getHandle(await migration.workflowId()).terminate();
+    await migration.ended();
+    await expect(environment.global.delete(migration.key)).rejects.toThrow('unfinished work for c-');
+    await migration.request('rollback');
+    await migration.ended();
+    expect(await migration.audit()).toEqual([]);
+    await environment.global.delete(migration.key);
+    await migration.gone();
+  });
+
+  it('waits for pending clusters without the webhook, and a rollback completes it [M6.3]', async () => {
+    const { cluster, migration } = await startHeldMigration({ namespace: NO_ADMISSION_NAMESPACE });
+    await environment.temporal.workflow.getHandle(await migration.workflowId()).terminate();
+    await environment.global.delete(migration.key);
+    expect(await migration.event('WorkPending')).toEqual([expect.stringContaining(cluster)]);
+    expect((await environment.oracle()).clusters[cluster]).toBeNull();
+    await migration.request('rollback');
+    await migration.gone();
     expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
   });
 

@@ -10,10 +10,12 @@ import {
   MIGRATION,
   MIGRATION_ANNOTATIONS,
 } from '../../../api/migration/names.js';
+import { findOpenRepair } from '../../../api/migration/requests.js';
 import { parseClusterResults } from '../../../api/migration/results.js';
 import { findMigrationCondition } from '../../../api/migration/run-record.js';
 import type { Migration, MigrationSpec } from '../../../api/migration/schema.js';
 import { isMigrationEndPhase, type ClusterResults } from '../../../api/migration/stages.js';
+import { readAcceptedRisks } from '../../../api/migration/validate.js';
 import type { KubeMeta } from '../../../kube/object.js';
 import { readObjects } from '../../../local/apply.js';
 import { openSimulatedHubs, type HubControl } from '../../../local/hubs/control.js';
@@ -137,10 +139,10 @@ export async function startMigrationTestEnvironment(
   };
 }
 
-const hasEnded = ({ metadata, status }: Migration): boolean =>
-  isMigrationEndPhase(status?.phase) &&
-  !metadata.finalizers?.length &&
-  !metadata.annotations?.[MIGRATION_ANNOTATIONS.request];
+const hasEnded = (migration: Migration): boolean =>
+  isMigrationEndPhase(migration.status?.phase) &&
+  (!migration.metadata.finalizers?.length || findOpenRepair(migration) !== undefined) &&
+  !migration.metadata.annotations?.[MIGRATION_ANNOTATIONS.request];
 
 function createMigrationHandle(hubs: HubControl, created: Migration) {
   const { global } = hubs;
@@ -204,6 +206,7 @@ function createMigrationHandle(hubs: HubControl, created: Migration) {
         target: hubs.hub(to),
         oracle: await hubs.oracle(),
         results,
+        accept: readAcceptedRisks(created),
       });
       return [
         ...findings,
