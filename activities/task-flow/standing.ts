@@ -4,7 +4,13 @@ import { isTerminating } from '../../api/task-flow/context.js';
 import type { ReadContext } from '../../api/task-flow/context.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
-import { getLockHolder, flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
+import {
+  describeProtection,
+  getLockHolder,
+  flowAnnotationKey,
+  getFlowAnnotation,
+  isProtected,
+} from '../../api/task-flow/annotations.js';
 import type { FlowNotice, ObjectStanding } from '../../workflows/task-flow/contract.js';
 import { truncateFlowMessage } from './errors.js';
 import { violationToProblem } from '../../api/task-flow/read-spec.js';
@@ -56,9 +62,7 @@ export function findBlockingReason(
     return (
       problems[0] && { reason: problems[0].reason, message: truncateFlowMessage(describeProblems(problems)) }
     );
-  if (getFlowAnnotation(kind, object, 'ignore-deletion') !== 'true') return undefined;
-  return {
-    reason: 'Protected',
-    message: `remove the annotation ${flowAnnotationKey(kind, 'ignore-deletion')} to allow deletion`,
-  };
+  return isProtected(kind, object)
+    ? { reason: 'Protected', message: describeProtection(kind, object) }
+    : undefined;
 }

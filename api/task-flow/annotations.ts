@@ -7,6 +7,7 @@ export const KIT_LABEL = 'drover.dev/task-flow';
 /** The name of an annotation, without the operator's API group prefix. */
 export type FlowAnnotation =
   | 'pause-reconciling'
+  /** `true` protects the object. `false` ends that, and an operator may take it as consent to lose the object's data. */
   | 'ignore-deletion'
   | 'requested-at'
   /** Set by the admission webhook. */
@@ -34,6 +35,19 @@ export const getFlowAnnotation = (
 /** Whether a rescue has abandoned the object. A copy of an abandoned object does not count as abandoned. */
 export const isAbandoned = (kind: { group: string }, object: Resource): boolean =>
   getFlowAnnotation(kind, object, 'abandoned') === object.metadata.uid;
+
+export const isProtected = (kind: { group: string }, object: Resource | undefined): boolean =>
+  getFlowAnnotation(kind, object, 'ignore-deletion') === 'true';
+
+/** The step that allows an object's deletion, for the end of a message. */
+export const describeDeletionConsent = (
+  kind: { group: string; kind: string },
+  { metadata: { name, namespace = 'default' } }: Resource,
+): string =>
+  `run "drover flow protect ${kind.kind.toLowerCase()}/${name} -n ${namespace} --off", which sets the annotation ${flowAnnotationKey(kind, 'ignore-deletion')} to "false"`;
+
+export const describeProtection = (kind: { group: string; kind: string }, object: Resource): string =>
+  `${kind.kind} "${object.metadata.name}" is protected; to delete it, ${describeDeletionConsent(kind, object)}`;
 
 /** A run or rescue that does not start within this time of its request never starts. */
 export const MAX_REQUEST_AGE_MS = 900_000;

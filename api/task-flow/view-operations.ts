@@ -57,7 +57,7 @@ const RESCUES: Record<RescueType, Pick<ViewOperation, 'id' | 'label' | 'descript
   'ignore-deletion': {
     id: 'protect',
     label: 'Protect',
-    description: 'The object cannot be deleted until its annotation ignore-deletion is removed.',
+    description: 'The object cannot be deleted until its annotation ignore-deletion is set to false.',
     isDangerous: false,
   },
 };

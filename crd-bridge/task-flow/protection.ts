@@ -1,6 +1,7 @@
 /** Keeps a finalizer on a protected object, in case the admission webhook is unavailable to reject its deletion (F6.2). */
-import { getFlowAnnotation, isAbandoned } from '../../api/task-flow/annotations.js';
+import { isAbandoned, isProtected } from '../../api/task-flow/annotations.js';
 import { isTerminating } from '../../api/task-flow/context.js';
+import type { AdmissionContext, Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
 import { parseFlowSpec } from '../../api/task-flow/read-spec.js';
@@ -11,18 +12,27 @@ const CHECK_TIMEOUT_MS = 5000;
 const RECHECK_MS = 5000;
 
 /** @returns the messages of the kind's `validateDelete` */
-export async function listDeletionRefusals(
+export async function runDeletionCheck(
+  definition: Definition,
+  object: FlowObject,
+  reader: Pick<AdmissionContext, 'get' | 'list' | 'signal'>,
+): Promise<string[]> {
+  const validate = definition.admission?.validateDelete;
+  if (validate === undefined) return [];
+  const { spec } = parseFlowSpec(definition, object);
+  return (await validate({ ...reader, object, name: object.metadata.name, spec })).map(
+    ({ message }) => message,
+  );
+}
+
+export function listDeletionRefusals(
   bridge: FlowBridge,
   { definition }: ServedKind,
   object: FlowObject,
 ): Promise<string[]> {
-  const validate = definition.admission?.validateDelete;
-  if (validate === undefined) return [];
-  const { name, namespace = '' } = object.metadata;
   const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
-  const { spec } = parseFlowSpec(definition, object);
-  const reader = bridge.createReader(namespace, signal);
-  return (await validate({ ...reader, object, name, spec, signal })).map(({ message }) => message);
+  const reader = bridge.createReader(object.metadata.namespace ?? '', signal);
+  return runDeletionCheck(definition, object, { ...reader, signal });
 }
 
 /** A check that fails keeps the object, and does not stop the rest of the reconcile. */
@@ -53,12 +63,10 @@ export async function syncProtectionFinalizer(
   await bridge.writer.metadata(served.cache, refOf(object), (current) => {
     const { finalizers = [] } = current.metadata;
     const isHeld = finalizers.includes(finalizer);
-    const isProtected =
-      (getFlowAnnotation(kind, current, 'ignore-deletion') === 'true' || isGuarded) &&
-      !isAbandoned(kind, current);
-    if (isProtected === isHeld || (isProtected && isTerminating(current))) return undefined;
+    const isNeeded = (isProtected(kind, current) || isGuarded) && !isAbandoned(kind, current);
+    if (isNeeded === isHeld || (isNeeded && isTerminating(current))) return undefined;
     return {
-      finalizers: isProtected ? [...finalizers, finalizer] : finalizers.filter((name) => name !== finalizer),
+      finalizers: isNeeded ? [...finalizers, finalizer] : finalizers.filter((name) => name !== finalizer),
     };
   });
   return isGuarded && isTerminating(object) ? RECHECK_MS : undefined;

@@ -1,10 +1,16 @@
 /** Admission webhooks for an operator's kinds. */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
-import { asWarning, type Warning } from '../../api/core/warning.js';
+import { asWarning } from '../../api/core/warning.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
-import { flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
+import {
+  describeDeletionConsent,
+  describeProtection,
+  flowAnnotationKey,
+  getFlowAnnotation,
+  isProtected,
+} from '../../api/task-flow/annotations.js';
 import { definitionOf } from '../../api/task-flow/operator.js';
 import type { Operator } from '../../api/task-flow/operator.js';
 import { parseFlowSpec, violationToProblem } from '../../api/task-flow/read-spec.js';
@@ -29,6 +35,7 @@ import {
   buildWebhook,
 } from '../webhook/configuration.js';
 import type { WebhookConfigurationOptions, Webhook, WebhookConfiguration } from '../webhook/configuration.js';
+import { reviewNamespaceDeletion } from './namespace-deletion.js';
 import { collectWarnings, formatViolations, reviewDeletion } from './warnings.js';
 import type { ReaderFactory } from './warnings.js';
 import { reviewEdits } from '../../api/task-flow/edit-record.js';
@@ -78,7 +85,7 @@ export function flowWebhooks(
         'stamp',
         kinds,
         ['CREATE', 'UPDATE'],
-        `${specIsNew} || ${forged(flowAnnotationKey(rescue, 'taken-by'))}`,
+        `${specIsNew} || ${forged(flowAnnotationKey(rescue, 'taken-by'), flowAnnotationKey(rescue, 'ignore-deletion'))}`,
       ),
       hook('stamp-rescue', [rescue], ['CREATE'], 'true'),
     ]),
@@ -87,7 +94,7 @@ export function flowWebhooks(
         'validate',
         kinds,
         ['CREATE', 'UPDATE', 'DELETE'],
-        `${specIsNew} || ${forged(ANNOTATIONS.workflow, flowAnnotationKey(rescue, 'ignore-deletion'), ...ruledAnnotations)}`,
+        `${specIsNew} || ${forged(ANNOTATIONS.workflow, ...ruledAnnotations)}`,
       ),
       hook(
         'validate-rescue',
@@ -95,6 +102,18 @@ export function flowWebhooks(
         ['CREATE', 'UPDATE'],
         `${specIsNew} || ${forged(flowAnnotationKey(rescue, 'requested-by'), flowAnnotationKey(rescue, 'target-uid'))}`,
       ),
+      // It fails open, or an operator that is down would keep every namespace of the cluster from being deleted.
+      buildWebhook(options, {
+        name: `validate-namespace.${rescue.group}`,
+        path: WEBHOOK_PATHS.validate,
+        kinds: [{ group: '', version: 'v1', plural: 'namespaces', scope: 'Cluster' }],
+        operations: ['DELETE'],
+        failurePolicy: 'Ignore',
+        timeoutSeconds: 5,
+        matchConditions: [
+          { name: 'not-being-deleted', expression: '!has(oldObject.metadata.deletionTimestamp)' },
+        ],
+      }),
     ]),
   ];
 }
@@ -103,11 +122,13 @@ export function flowWebhooks(
 export const flowRules =
   (operator: Operator, checkAccess: AccessChecker, createReader: ReaderFactory): AdmissionRules =>
   (path, request) => {
+    if (request.kind === 'Namespace' && path === WEBHOOK_PATHS.validate)
+      return reviewNamespaceDeletion(operator, request.oldObject?.metadata.name ?? '', createReader);
     const definition = definitionOf(operator, request.kind);
     if (path === WEBHOOK_PATHS.stamp)
       return definition === undefined
         ? stampRescue(operator, request)
-        : keepLock(definition, request, fillDefaults(definition, request));
+        : keepAnnotations(definition, request, fillDefaults(definition, request));
     if (path === WEBHOOK_PATHS.validate)
       return definition === undefined
         ? reviewRescue(operator, request, checkAccess)
@@ -128,33 +149,32 @@ function fillDefaults(definition: Definition, { object, oldObject }: ReviewReque
   };
 }
 
-/** `kubectl replace` drops all annotations, but only the end of a run releases its locks (F8.2). */
-function keepLock(
+/**
+ * `kubectl replace` drops all annotations, but only the end of a run releases its locks (F8.2), and only the value
+ * `false` ends a protection (F6.2).
+ */
+function keepAnnotations(
   { kind }: Definition,
   { object, oldObject }: ReviewRequest,
   response: ReviewResponse,
 ): ReviewResponse {
+  if (object === undefined || !response.allowed) return response;
   const lock = getFlowAnnotation(kind, oldObject, 'taken-by');
-  if (object === undefined || lock === undefined || !response.allowed) return response;
-  const kept = annotationPatch(object, { [flowAnnotationKey(kind, 'taken-by')]: lock });
-  return kept.length === 0 ? response : { ...response, patch: [...(response.patch ?? []), ...kept] };
-}
-
-function warnOfLostProtection(
-  { kind }: Definition,
-  object: ReviewedObject,
-  old: ReviewedObject | undefined,
-): Warning[] {
-  const isProtected = (one: ReviewedObject | undefined): boolean =>
-    getFlowAnnotation(kind, one, 'ignore-deletion') === 'true';
-  return isProtected(old) && !isProtected(object)
-    ? [
-        asWarning(
-          'ProtectionRemoved',
-          `this removes the protection from deletion; to keep it, put the annotation ${flowAnnotationKey(kind, 'ignore-deletion')} in the manifest`,
-        ),
-      ]
-    : [];
+  const keepsProtection =
+    isProtected(kind, oldObject) &&
+    !isProtected(kind, object) &&
+    getFlowAnnotation(kind, object, 'ignore-deletion') !== 'false';
+  const kept = annotationPatch(object, {
+    ...(lock !== undefined && { [flowAnnotationKey(kind, 'taken-by')]: lock }),
+    ...(keepsProtection && { [flowAnnotationKey(kind, 'ignore-deletion')]: 'true' }),
+  });
+  if (kept.length === 0) return response;
+  const warning = `the object stays protected; to end that, ${describeDeletionConsent(kind, object)}`;
+  return {
+    ...response,
+    warnings: keepsProtection ? [asWarning('ProtectionKept', warning)] : [],
+    patch: [...(response.patch ?? []), ...kept],
+  };
 }
 
 async function reviewFlowObject(
@@ -165,12 +185,9 @@ async function reviewFlowObject(
   const { kind } = definition;
   if (object === undefined) {
     if (oldObject === undefined) return allowedResponse();
-    if (getFlowAnnotation(kind, oldObject, 'ignore-deletion') !== 'true')
-      return reviewDeletion(definition, { object: oldObject, namespace }, createReader);
-    return forbiddenResponse({
-      reason: 'Protected',
-      message: `the object is protected; remove the annotation ${flowAnnotationKey(kind, 'ignore-deletion')} first`,
-    });
+    return isProtected(kind, oldObject)
+      ? forbiddenResponse({ reason: 'Protected', message: describeProtection(kind, oldObject) })
+      : reviewDeletion(definition, { object: oldObject, namespace }, createReader);
   }
   const response =
     oldObject === undefined
@@ -179,11 +196,7 @@ async function reviewFlowObject(
   if (!response.allowed) return response;
   const isNewSpec = canonicalJson(object.spec) !== canonicalJson(oldObject?.spec);
   const warnings = isNewSpec ? await collectWarnings(definition, { object, namespace }, createReader) : [];
-  return allowedResponse([
-    ...response.warnings,
-    ...warnOfLostProtection(definition, object, oldObject),
-    ...warnings,
-  ]);
+  return allowedResponse([...response.warnings, ...warnings]);
 }
 
 /** The part of the review of an update that reads no other object. */

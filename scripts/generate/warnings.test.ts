@@ -82,7 +82,7 @@ const HARMFUL: Record<string, string[]> = {
     'KlusterletSettingsStayBehind',
     'WorksStayBehind',
   ],
-  'Task flows': ['EditIgnored', 'ProtectionRemoved', 'Unsettled'],
+  'Task flows': ['EditIgnored', 'Unsettled'],
   OceanBase: [
     'ParameterRemoved',
     'PromotedStandbyDeleted',

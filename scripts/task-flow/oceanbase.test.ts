@@ -122,31 +122,66 @@ test('[F7.2] admission defaults parameters and Secret names, and keeps unknown f
   expect(review('/stamp', 'OBCluster', { later: true })).toMatchObject({ patch: [{ value }] });
 });
 
-test('[F6.2] [F8.2] a replace keeps the lock of a run, and warns that it removes the protection', async () => {
+test('[F6.2] [F8.2] a replace keeps the lock of a run and the protection, which only false ends', async () => {
   const spec = tenantSpec('shop', 'db');
   const annotations = {
     'oceanbase.oceanbase.com/taken-by': 'OBTenantOperation/switch/1',
     'oceanbase.oceanbase.com/ignore-deletion': 'true',
   };
-  const replace = (path: string) =>
+  const replace = (given?: Record<string, string>) =>
     flowRules(
       oceanbase,
       () => Promise.resolve(true),
       readNothing,
-    )(path, {
+    )(WEBHOOK_PATHS.stamp, {
       uid: '',
       kind: 'OBTenant',
       operation: 'UPDATE',
       user: 'ann',
       namespace: 'here',
       oldObject: { metadata: { ...metadata, annotations }, spec },
-      object: { metadata, spec },
+      object: { metadata: { ...metadata, annotations: given }, spec },
     });
-  expect(await replace(WEBHOOK_PATHS.stamp)).toMatchObject({
-    patch: expect.arrayContaining([expect.objectContaining({ value: 'OBTenantOperation/switch/1' })]),
+  const lock = { value: 'OBTenantOperation/switch/1' };
+  expect(await replace()).toMatchObject({
+    patch: [{ value: {} }, lock, { path: expect.stringContaining('ignore-deletion'), value: 'true' }],
+    warnings: [expect.stringContaining('stays protected')],
   });
-  expect(await replace(WEBHOOK_PATHS.validate)).toMatchObject({
-    allowed: true,
-    warnings: [expect.stringContaining('removes the protection')],
+  expect(await replace({ 'oceanbase.oceanbase.com/ignore-deletion': 'false' })).toMatchObject({
+    patch: [lock],
+    warnings: [],
+  });
+});
+
+test('[F6.2] a namespace is not deleted with a protected object, or if that cannot be checked', async () => {
+  const remove = (list: (type: { kind: string }) => Promise<unknown[]>) =>
+    flowRules(
+      oceanbase,
+      () => Promise.resolve(true),
+      () => ({ ...readNothing(), list: list as never }),
+    )(WEBHOOK_PATHS.validate, {
+      uid: '',
+      kind: 'Namespace',
+      operation: 'DELETE',
+      user: 'ann',
+      namespace: 'here',
+      oldObject: { metadata: { name: 'here' } },
+    });
+  const withPolicy =
+    (value: string) =>
+    ({ kind }: { kind: string }) => {
+      const annotations = { 'oceanbase.oceanbase.com/ignore-deletion': value };
+      return Promise.resolve(
+        kind === 'OBTenantBackupPolicy' ? [{ metadata: { ...metadata, annotations } }] : [],
+      );
+    };
+  expect(await remove(withPolicy('true'))).toMatchObject({
+    allowed: false,
+    message: expect.stringContaining('drover flow protect obtenantbackuppolicy/it -n here --off'),
+  });
+  expect(await remove(withPolicy('false'))).toEqual({ allowed: true, warnings: [] });
+  expect(await remove(() => Promise.reject(new Error('timeout')))).toMatchObject({
+    allowed: false,
+    message: expect.stringContaining('try again'),
   });
 });

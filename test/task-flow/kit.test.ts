@@ -185,7 +185,7 @@ describe.concurrent('the cache operator', LONG_TIMEOUT, () => {
       ),
     );
     await testNamespace.until(Cache, 'c', ({ metadata }) => metadata.finalizers?.length === 2);
-    await testNamespace.annotate(Cache, 'c', 'ignore-deletion', null);
+    await testNamespace.annotate(Cache, 'c', 'ignore-deletion', 'false');
     await testNamespace.remove(Cache, 'c');
     await testNamespace.until(
       Cache,

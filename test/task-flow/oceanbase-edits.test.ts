@@ -375,7 +375,7 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     expect(
       await kubectlSays(space, /holds the data of the protected OBTenant "shop"/, 'delete', 'obcluster/db'),
     ).toBe(true);
-    await space.annotate(OBTenant, 'shop', 'ignore-deletion', null);
+    await space.annotate(OBTenant, 'shop', 'ignore-deletion', 'false');
     await space.annotate(OBCluster, 'db', 'ignore-deletion', 'true');
     await kubectlSays(
       space,

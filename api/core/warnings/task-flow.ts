@@ -6,10 +6,10 @@ export const TASK_FLOW_WARNINGS = {
     'An edit changes a field that counts only at creation.',
     'The spec shows a value that is not in effect, such as a credential, and the object stays Ready.',
   ],
-  ProtectionRemoved: [
-    'LostData',
+  ProtectionKept: [
+    'Harmless',
     'An update, such as `kubectl replace`, drops the annotation that protects an object from deletion.',
-    'A later deletion removes the object and its data.',
+    'The webhook puts the annotation back.',
   ],
   WarningsNotChecked: [
     'Harmless',

@@ -34,7 +34,8 @@ export function addFlowCommand(program: Command, perform: CommandRunner): void {
         ),
       );
     if (verb === 'reset') command.requiredOption('--to <status>', 'the status to move to');
-    if (verb === 'protect') command.option('--off', 'remove the protection');
+    if (verb === 'protect')
+      command.option('--off', 'remove the protection, and allow the deletion of the object with its data');
     else if (verb !== 'pause') addWatchOptions(command);
     addExamples(command, [
       [`flow ${verb} obcluster/east${verb === 'reset' ? ' --to running' : ''}`, description],

@@ -49,11 +49,13 @@ export async function runFlowVerb(
   if (verb === 'pause' || verb === 'resume' || verb === 'protect') {
     const annotation = flowAnnotationKey(kind, verb === 'protect' ? 'ignore-deletion' : 'pause-reconciling');
     const isOn = verb !== 'resume' && flags.off !== true;
+    // The webhook puts back a protection that is merely omitted.
+    const off = verb === 'protect' ? 'false' : null;
     await kube.patch(
       key,
       {
         metadata: {
-          annotations: { [annotation]: isOn ? 'true' : null, ...buildChangeCause(verb, flags.reason) },
+          annotations: { [annotation]: isOn ? 'true' : off, ...buildChangeCause(verb, flags.reason) },
         },
       },
       { kind: 'merge' },

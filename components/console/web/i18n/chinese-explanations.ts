@@ -205,8 +205,8 @@ export const CHINESE_EXPLANATIONS: Readonly<Record<string, string>> = {
   'The object is deleted without its cleanup.': '删除对象，不执行它的清理流程。',
   'What it owns is deleted too, unless its operator keeps that.':
     '它拥有的资源也会被删除，除非其 Operator 保留它们。',
-  'The object cannot be deleted until its annotation ignore-deletion is removed.':
-    '移除注解 ignore-deletion 之前，该对象不能被删除。',
+  'The object cannot be deleted until its annotation ignore-deletion is set to false.':
+    '将注解 ignore-deletion 设为 false 之前，该对象不能被删除。',
   'Reset only if the standby is definitely down, or there may be two primaries.':
     '仅在确认备租户已停止时重置，否则可能出现两个主租户。',
 };
