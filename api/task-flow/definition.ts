@@ -99,7 +99,7 @@ export interface ResourceOptions<K extends Kind, Facts> {
     warn?: (c: AdmissionContext<K>) => Awaitable<Violation[]>;
     /**
      * Returns the reasons why the object must not be deleted now. Without a webhook, a finalizer keeps the object, and
-     * its deletion flow waits.
+     * its deletion flow waits. `isAbandoned` is true for the object if a rescue asks to delete it without that flow.
      */
     validateDelete?: (c: AdmissionContext<K> & { object: ObjectOf<K> }) => Awaitable<Violation[]>;
     /** Like `warn`, for a deletion that is allowed. */

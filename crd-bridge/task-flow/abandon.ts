@@ -1,5 +1,5 @@
 /** Deletes an object without its cleanup (F6.9). Needs neither Temporal nor a worker. */
-import { flowAnnotationKey } from '../../api/task-flow/annotations.js';
+import { flowAnnotationKey, isProtected } from '../../api/task-flow/annotations.js';
 import { finalizerOf } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
@@ -14,8 +14,11 @@ export async function abandon(
   served: ServedKind,
   target: FlowObject,
 ): Promise<{ refusal?: FlowNotice; note?: string }> {
+  // With the mark, the check can allow a deletion that only the cleanup would make harmful.
+  const annotations = { ...target.metadata.annotations, ...buildMark(served, target) };
+  const marked = { ...target, metadata: { ...target.metadata, annotations } };
   // A check that fails must not block the last resort.
-  const refusals = await listDeletionRefusals(bridge, served, target).catch(() => []);
+  const refusals = await listDeletionRefusals(bridge, served, marked).catch(() => []);
   const refusal = refusals.length > 0 ? refusals.join('; ') : await requestDeletion(bridge, served, target);
   if (refusal !== undefined) return { refusal: { reason: 'DeletionRefused', message: refusal } };
   const { cache, definition } = served;
@@ -51,19 +54,22 @@ async function requestDeletion(
     cache,
     definition: { kind, deletion },
   } = served;
-  const { namespace, name, uid = '', annotations } = target.metadata;
+  const { namespace, name, uid = '' } = target.metadata;
   const [mark, protection] = [
     flowAnnotationKey(kind, 'abandoned'),
     flowAnnotationKey(kind, 'ignore-deletion'),
   ];
+  const orphans = deletion?.childrenHoldData === true;
   // The mark prevents the cleanup. It would also release a terminating object before its children are orphaned.
   await writer.metadata(cache, refOf(target), (current) => ({
     annotations: {
-      ...annotationsWithout(current, protection),
-      ...(current.metadata.deletionTimestamp === undefined && buildMark(served, target)),
+      ...(isProtected(kind, current)
+        ? annotationsWithout(current, protection)
+        : current.metadata.annotations),
+      ...(!(orphans && current.metadata.deletionTimestamp !== undefined) && buildMark(served, target)),
     },
   }));
-  const propagationPolicy = deletion?.childrenHoldData === true ? 'Orphan' : 'Background';
+  const propagationPolicy = orphans ? 'Orphan' : 'Background';
   try {
     await kube.delete(
       { apiVersion: kind.apiVersion, kind: kind.kind, namespace, name },
@@ -72,7 +78,7 @@ async function requestDeletion(
     return undefined;
   } catch (error) {
     if (!isForbidden(error)) throw error;
-    const wasProtected = annotations?.[protection] === 'true';
+    const wasProtected = isProtected(kind, target);
     await writer.metadata(cache, refOf(target), (current) => ({
       annotations: { ...annotationsWithout(current, mark), ...(wasProtected && { [protection]: 'true' }) },
     }));

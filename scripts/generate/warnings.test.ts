@@ -83,13 +83,7 @@ const HARMFUL: Record<string, string[]> = {
     'WorksStayBehind',
   ],
   'Task flows': ['EditIgnored', 'Unsettled'],
-  OceanBase: [
-    'ParameterRemoved',
-    'PromotedStandbyDeleted',
-    'StandbyNotReplaying',
-    'TenantNotProtected',
-    'TimestampWithoutOffset',
-  ],
+  OceanBase: ['ParameterRemoved', 'StandbyNotReplaying', 'TimestampWithoutOffset'],
 };
 
 const CODES = Object.values(ALL_WARNINGS).flatMap((entries) => Object.keys(entries));

@@ -72,6 +72,17 @@ export async function createTenantPair(
   return { primaryTenant, standbyTenant };
 }
 
+/** Deletes a tenant or a cluster with consent to lose its data, and waits until it is gone. */
+export async function deleteWithData(
+  testNamespace: OperatorTestNamespace,
+  kind: typeof OBTenant | typeof OBCluster,
+  name: string,
+): Promise<void> {
+  await testNamespace.annotate(kind, name, 'ignore-deletion', 'false');
+  await testNamespace.remove(kind, name);
+  await testNamespace.gone(kind, name);
+}
+
 /**
  * Waits for an operation to finish.
  * @returns the statuses that it went through

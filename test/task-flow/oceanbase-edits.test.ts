@@ -20,6 +20,7 @@ import {
   clusterSpec,
   createCluster,
   createTenantPair,
+  deleteWithData,
   injectDatabaseFault,
   PASSWORD,
   poolsOf,
@@ -249,10 +250,9 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
       /spec.tenantRole.*spec.source.tenant/,
     );
     expect(await readTenantColumn(space, 'east', 'main', 'tenant_role')).toBe('PRIMARY');
-    for (const kind of [OBTenantBackupPolicy, OBTenant]) {
-      await space.remove(kind, 'main');
-      await space.gone(kind, 'main');
-    }
+    await space.remove(OBTenantBackupPolicy, 'main');
+    await space.gone(OBTenantBackupPolicy, 'main');
+    await deleteWithData(space, OBTenant, 'main');
     await addTenant(space, 'main', own('main', 'east', 'copy'));
     await space.ready(OBTenant, 'copy');
     const back = { type: 'SWITCHOVER', switchover: { primaryTenant: 'copy', standbyTenant: 'main' } };
@@ -367,24 +367,6 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
 
   const PROTECTED = { annotations: { [`${OBTenant.group}/ignore-deletion`]: 'true' } };
 
-  test('[F7.6] admission refuses to delete the cluster of a protected tenant, and warns the other way round', async ({
-    expect,
-  }) => {
-    const space = await openSites(['db']);
-    await addTenant(space, 'shop', tenantSpec('shop', 'db'), PROTECTED);
-    expect(
-      await kubectlSays(space, /holds the data of the protected OBTenant "shop"/, 'delete', 'obcluster/db'),
-    ).toBe(true);
-    await space.annotate(OBTenant, 'shop', 'ignore-deletion', 'false');
-    await space.annotate(OBCluster, 'db', 'ignore-deletion', 'true');
-    await kubectlSays(
-      space,
-      /Warning: .*"db" is protected, but this tenant is not/,
-      'delete',
-      'obtenant/shop',
-    );
-  });
-
   test('[F6.9] abandoning neither deletes the cluster of a protected tenant, nor the volumes of a server', async ({
     expect,
   }) => {
@@ -457,7 +439,7 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
       expect(await space.waitForReason(kind, name, 'Protected')).toContain('"shop"');
       expect(await readTenantColumn(space, 'db', 'shop', 'status')).toBe('NORMAL');
       expect(await space.list(PersistentVolumeClaim)).toHaveLength(3);
-      await space.annotate(OBTenant, 'shop', 'ignore-deletion', null);
+      await space.annotate(OBTenant, 'shop', 'ignore-deletion', 'false');
       await space.gone(OBServer, server?.metadata.name ?? '');
     },
   );

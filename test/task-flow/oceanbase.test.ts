@@ -22,6 +22,7 @@ import {
   clusterSpec,
   createCluster,
   createTenantPair,
+  deleteWithData,
   waitForOperation,
   injectDatabaseFault,
   PASSWORD,
@@ -285,8 +286,7 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
         await environment.temporal.workflow.getHandle(workflowIdOf(tenant)).query('state'),
       ]),
     ).not.toContain('shown-nowhere');
-    await shared.remove(OBTenant, 'shop');
-    await shared.gone(OBTenant, 'shop');
+    await deleteWithData(shared, OBTenant, 'shop');
     expect(shared.trace(OBTenant, 'shop').join()).toBe(
       'creating,running,maintaining whitelist,running,maintaining unit config,running,deleting,finalizer finished,gone',
     );
@@ -416,8 +416,7 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     await testNamespace.annotate(OBCluster, 'db', 'ignore-deletion', 'true');
     await testNamespace.until(OBCluster, 'db', ({ metadata }) => metadata.finalizers?.length === 1);
     await testNamespace.remove(OBCluster, 'db');
-    await testNamespace.remove(OBTenant, 't');
-    await testNamespace.gone(OBTenant, 't');
+    await deleteWithData(testNamespace, OBTenant, 't');
     expect(await effects(testNamespace, /^drop/)).toEqual(['drop tenant', 'drop pool', 'drop unit']);
   });
 
@@ -446,6 +445,7 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     await shared.create(OBTenant, 'going', { spec: tenantSpec('going', 'east') });
     await shared.ready(OBTenant, 'going');
     await shared.annotate(OBTenant, 'going', 'pause-reconciling', 'true');
+    await shared.annotate(OBTenant, 'going', 'ignore-deletion', 'false');
     await shared.remove(OBTenant, 'going');
     await operate('going', { type: 'CHANGE_PASSWORD', changePwd: { tenant: 'going', secretRef: 'root' } });
     expect(await shared.waitForReason(OBTenantOperation, 'going', 'OBTenantBusy')).toContain(

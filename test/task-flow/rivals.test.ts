@@ -11,7 +11,13 @@ import {
 import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';
-import { createCluster, poolsOf, readTenantRoles, tenantSpec } from '../../scripts/task-flow/oceanbase.js';
+import {
+  createCluster,
+  deleteWithData,
+  poolsOf,
+  readTenantRoles,
+  tenantSpec,
+} from '../../scripts/task-flow/oceanbase.js';
 import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
 import { workflowIdOf } from '../../scripts/task-flow/test-environment.js';
 import { LONG_TIMEOUT, SHORT_WAITS, useOperatorTestEnvironment } from './support/environment.js';
@@ -35,7 +41,7 @@ describe.concurrent('a cluster with a tenant', LONG_TIMEOUT, async () => {
     expect,
   }) => {
     const testNamespace = await withTenant();
-    await testNamespace.remove(OBCluster, 'db');
+    await deleteWithData(testNamespace, OBCluster, 'db');
     await testNamespace.gone(OBZone, 'db-1-zone1');
     await eventually(
       'the servers to be deleted',
@@ -48,8 +54,7 @@ describe.concurrent('a cluster with a tenant', LONG_TIMEOUT, async () => {
     expect(await testNamespace.waitForReason(OBTenant, 'shop', 'BackingOff')).toContain(
       'belongs to OBTenant "fresh"',
     );
-    await testNamespace.remove(OBTenant, 'shop');
-    await testNamespace.gone(OBTenant, 'shop');
+    await deleteWithData(testNamespace, OBTenant, 'shop');
     expect((await statements(testNamespace)).filter((one) => /^(drop|alter)/.test(one))).toEqual([]);
   });
 

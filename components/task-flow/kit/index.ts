@@ -15,7 +15,12 @@ export type { EditCheckOptions, EditOutcome } from './edit-trials.js';
 
 export { failed, goTo, pending, TaskError, transient, unreachable } from '../../../api/task-flow/outcomes.js';
 export { describePodStatus } from '../../../api/core/pod-status.js';
-export { getLockHolder, getSupersedingRun } from '../../../api/task-flow/annotations.js';
+export {
+  describeDeletionConsent,
+  getLockHolder,
+  getSupersedingRun,
+  isAbandoned,
+} from '../../../api/task-flow/annotations.js';
 export { isTerminating, refOf } from '../../../api/task-flow/context.js';
 export {
   ConfigMap,

@@ -32,17 +32,11 @@ export const OCEANBASE_WARNINGS = {
     'A restore point has no time zone offset.',
     'The restore uses the time zone of the database, and can end hours from the intended point.',
   ],
-  TenantNotProtected: ['LostData', 'A tenant of a protected cluster is deleted.', 'Its data is dropped.'],
-  PromotedStandbyDeleted: [
-    'LostData',
-    'A tenant is deleted whose spec says STANDBY, but which has become the primary.',
-    'The data of the primary is dropped.',
-  ],
 } as const;
 
 declare const CATALOGED: unique symbol;
 
-/** The result of every `warn` and `warnDelete` function of this operator. */
+/** The result of every `warn` function of this operator. */
 export type Warning = Violation & { readonly [CATALOGED]: true };
 
 export const asWarnings = (_code: keyof typeof OCEANBASE_WARNINGS, found: Violation[]): Warning[] =>

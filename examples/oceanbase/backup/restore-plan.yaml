@@ -8,7 +8,7 @@ spec:
     - { name: latest, type: boolean, default: 'true' }
     - { name: time, default: '' }
   actions:
-    # A revert deletes this OBTenant, which drops the tenant with everything that was written to it since.
+    # Once the tenant is restored, a revert stops here, unless you have allowed the deletion of its data.
     - name: request-restore
       type: KubernetesResource
       resource:

@@ -1,10 +1,12 @@
 /** The lifecycle of two clusters: zone changes, a lost Pod, a backup, a restore and a switchover. */
+import { getLockHolder } from '../../../api/task-flow/annotations.js';
 import { Pod } from '../../../api/task-flow/built-in.js';
 import { OBCluster, OBServer, OBZone } from '../../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../../components/task-flow/oceanbase/kinds/tenant.js';
 import {
   createCluster,
   createTenantPair,
+  deleteWithData,
   waitForOperation,
   poolsOf,
   readTenantRoles,
@@ -92,13 +94,26 @@ export async function lifecycleScenario(testNamespace: OperatorTestNamespace): P
       'STANDBY',
       'PRIMARY',
     ]);
+    // The status may still show the primary, whose deletion needs consent.
+    await testNamespace.until(
+      OBTenant,
+      pair.primaryTenant,
+      (tenant) => tenant.status?.tenantRole === 'STANDBY' && getLockHolder(OBTenant, tenant) === undefined,
+    );
     await testNamespace.remove(OBTenant, pair.primaryTenant);
     await testNamespace.gone(OBTenant, pair.primaryTenant);
   }
   await Promise.all([zones().then(lostPod), backups().then(tenants)]);
 
   violations.push(...(await auditFlowEffects(testNamespace, { effects: EFFECTS, servers: 5 })));
-  for (const name of ['east', 'west']) await testNamespace.remove(OBCluster, name);
+  // The webhook refuses this, or else a finalizer holds it.
+  await testNamespace.remove(OBTenant, pair.standbyTenant).then(
+    () => testNamespace.waitForReason(OBTenant, pair.standbyTenant, 'Protected'),
+    (error: unknown) => check('the refusal', String(error).includes('to delete the data'), true),
+  );
+  const kept = await retrySimulatorCall(() => readTenantRoles(testNamespace, [pair.standbyTenant]));
+  check('a promoted standby that was deleted without consent', kept, ['PRIMARY']);
+  for (const name of ['east', 'west']) await deleteWithData(testNamespace, OBCluster, name);
   for (const name of [pair.standbyTenant, 'copy']) {
     await testNamespace.remove(OBTenant, name);
     await testNamespace.gone(OBTenant, name);

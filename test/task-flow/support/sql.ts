@@ -34,6 +34,16 @@ export const acceptsLogin = (space: OperatorTestNamespace, cluster: string, user
     (error: Error) => (error.message.includes('1045') ? false : Promise.reject(error)),
   );
 
+/** The names of a cluster's own tenants, including those in the recycle bin. */
+export const listTenantNames = async (space: OperatorTestNamespace, cluster: string) =>
+  (
+    await runSql(
+      space,
+      cluster,
+      "SELECT tenant_name FROM oceanbase.DBA_OB_TENANTS WHERE tenant_type = 'USER'",
+    )
+  ).map((row) => row.tenant_name);
+
 export const readTenantColumn = async (
   space: OperatorTestNamespace,
   cluster: string,

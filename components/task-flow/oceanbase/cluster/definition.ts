@@ -37,7 +37,7 @@ export const cluster = defineResource(OBCluster, {
     validate,
     validateChange,
     warn,
-    validateDelete: (c) => refuseLossOfTenants(c, c.name),
+    validateDelete: (c) => refuseLossOfTenants(c, c.name, c.object),
   },
   edits,
   observe,

@@ -2,13 +2,12 @@
 import type { AdmissionContext, ObjectOf, Resource, SpecOf, Violation } from 'drover/operator';
 import { OBCluster } from '../kinds/cluster.js';
 import { quantityToNumber } from '../kinds/shared.js';
-import { OBTenant } from '../kinds/tenant.js';
+import type { OBTenant } from '../kinds/tenant.js';
 import { validateRestoreSource, warnAboutRestoreSource } from '../restore/source.js';
 import { requireDistinct, requireRoleName, violationUnless, warnIfMissing } from '../rules.js';
 import { desiredPlacement, isOtherCharset, isStandby, sourceTenantName } from './desired.js';
 import { endsWithTwoToOne, normalizeReplicaType, REPLICA_TYPES, TWO_TO_ONE } from './locality.js';
-import { isProtected } from '../protection.js';
-import { warnUnless, type Warning } from '../warnings.js';
+import type { Warning } from '../warnings.js';
 
 type Spec = SpecOf<typeof OBTenant>;
 
@@ -104,23 +103,5 @@ export async function warn(c: AdmissionContext<typeof OBTenant>): Promise<Warnin
   return [
     ...(await warnIfMissing(c, OBCluster, 'spec.obcluster', obcluster)),
     ...(source?.restore ? warnAboutRestoreSource(source.restore, tenantRole, 'spec.source.restore') : []),
-  ];
-}
-
-export async function warnDelete({ get, spec, name }: AdmissionContext<typeof OBTenant>): Promise<Warning[]> {
-  const [cluster, tenant] = await Promise.all([get(OBCluster, spec.obcluster), get(OBTenant, name)]);
-  return [
-    ...warnUnless(
-      'TenantNotProtected',
-      cluster === undefined || !isProtected(cluster),
-      'spec.obcluster',
-      `OBCluster "${spec.obcluster}" is protected, but this tenant is not, so its data is dropped; protect each OBTenant too`,
-    ),
-    ...warnUnless(
-      'PromotedStandbyDeleted',
-      spec.tenantRole !== 'STANDBY' || tenant?.status?.tenantRole !== 'PRIMARY',
-      'spec.tenantRole',
-      'is STANDBY, but the tenant has become a primary since, and its data is dropped',
-    ),
   ];
 }

@@ -21,7 +21,7 @@ import { observe } from './observe.js';
 import type { TenantFacts } from './observe.js';
 import * as r from './restore-tasks.js';
 import * as t from './tasks.js';
-import { isClusterGone } from '../protection.js';
+import { isClusterGone, validateTenantDelete } from '../protection.js';
 
 type Tenant = ObjectOf<typeof OBTenant>;
 type Spec = SpecOf<typeof OBTenant>;
@@ -109,7 +109,7 @@ export const tenant = defineResource(OBTenant, {
   ],
   lane: ({ spec }) => spec.obcluster,
   maxRetry: MAX_RETRY,
-  admission,
+  admission: { ...admission, validateDelete: validateTenantDelete },
   edits,
   observe,
   select({ spec, facts }) {
@@ -158,7 +158,11 @@ export const tenant = defineResource(OBTenant, {
     flow('maintain root password', { on: 'maintaining root password', tasks: [l.setFirstPassword] }),
     flow('maintain standby user', { on: 'maintaining standby user', tasks: [l.createStandbyUser] }),
     flow('maintain log replay', { on: 'maintaining log replay', tasks: [l.applyReplay] }),
-    flow('delete tenant', { on: 'deleting', to: 'finalizer finished', tasks: [t.deleteTenant] }),
+    flow('delete tenant', {
+      on: 'deleting',
+      to: 'finalizer finished',
+      tasks: [t.checkDeletion, t.deleteTenant],
+    }),
   ],
   deletion: {
     finalizer: FINALIZERS.tenant,

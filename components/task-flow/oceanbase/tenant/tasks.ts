@@ -4,6 +4,7 @@ import type { Attempt, Pending } from 'drover/operator';
 import { SLOW_STATEMENT } from '../database/session.js';
 import { withSpecPath } from '../failures.js';
 import { OBTenant } from '../kinds/tenant.js';
+import { allowsDeletion, describeTenantLoss } from '../protection.js';
 import { desiredPlacement, desiredPools } from './desired.js';
 import { findTenant, lookUpTenant } from './lookup.js';
 import { dropFreePools, ensurePools, listPoolsOf, resizeUnit } from './pools.js';
@@ -11,7 +12,7 @@ import { findTenantJob, moveReplicas, MOVES_DATA } from './replicas.js';
 import { stopRestore } from './restore-tasks.js';
 
 type Context = Attempt<typeof OBTenant>;
-const { task } = builders(OBTenant);
+const { task, wait } = builders(OBTenant);
 
 export const applyWhiteList = task('check and apply white list', {
   async run(c) {
@@ -85,6 +86,16 @@ export const deletePools = task('delete pool', {
     }
     await dropFreePools(c, tenant.db);
     return undefined;
+  },
+});
+
+/** Admission knows only the role in the status, which does not show a promotion at once. */
+export const checkDeletion = wait('check tenant deletion', {
+  async until(c) {
+    if (allowsDeletion(c.object)) return true;
+    const { row, isOwn } = await lookUpTenant(c, c.object);
+    const isPromoted = isOwn && row?.role === 'PRIMARY' && row.roleChangedAt > 0;
+    return !isPromoted || pending(describeTenantLoss(c.object, 'a primary'), { reason: 'Protected' });
   },
 });
 

@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest';
+import { matchFlowRules } from './task-flow-rules.js';
+
+const primary = { tenantRole: 'PRIMARY', credentials: { root: 'root' } };
+
+it.each([
+  ['OBTenant', {}, primary, ['protected-primaries']],
+  ['OBTenant', { 'ignore-deletion': 'false' }, primary, []],
+  ['OBTenant', {}, { tenantRole: 'STANDBY' }, []],
+])('%s with %j and the status %j is affected by %j', (kind, given, status, ids) => {
+  const annotations = Object.fromEntries(
+    Object.entries(given).map(([name, value]) => [`oceanbase.oceanbase.com/${name}`, value]),
+  );
+  expect(
+    matchFlowRules([{ kind, metadata: { name: 'it', annotations }, status }]).map(({ id }) => id),
+  ).toEqual(ids);
+});

@@ -1,0 +1,49 @@
+/** The new rules for the objects of the OceanBase operator, which the CLI knows only by their stored fields. */
+import type { KubeClient } from '../../../../kube/client.js';
+import { isForbidden, isKindNotFound, isNotFound } from '../../../../kube/error.js';
+import { listAll } from '../../core/list-all.js';
+import type { AffectedObjects } from './new-rules.js';
+
+const GROUP = 'oceanbase.oceanbase.com';
+const KINDS = ['OBTenant'];
+
+interface StoredFlowObject {
+  kind: string;
+  metadata: { name: string; namespace?: string; annotations?: Record<string, string> };
+  status?: { tenantRole?: string };
+}
+
+const annotationOf = ({ metadata }: StoredFlowObject, name: string): string | undefined =>
+  metadata.annotations?.[`${GROUP}/${name}`];
+
+const RULES: readonly (Omit<AffectedObjects, 'objects'> & {
+  affects: (object: StoredFlowObject) => boolean;
+})[] = [
+  {
+    id: 'protected-primaries',
+    step: `deleting a primary, its cluster or its namespace is now refused; where a script or a revert should do that, first set the annotation ${GROUP}/ignore-deletion to "false" on the OBTenant, which also replaces removing that annotation`,
+    affects: (object) =>
+      object.status?.tenantRole === 'PRIMARY' && annotationOf(object, 'ignore-deletion') !== 'false',
+  },
+];
+
+export const matchFlowRules = (stored: readonly StoredFlowObject[]): AffectedObjects[] =>
+  RULES.flatMap(({ id, step, affects }) => {
+    const objects = stored
+      .filter(affects)
+      .map(({ kind, metadata: { namespace, name } }) => ({ kind, namespace, name }));
+    return objects.length === 0 ? [] : [{ id, step, objects }];
+  });
+
+/** The operator is optional, so a kind that is missing or that the user may not list fails no check. */
+export async function findAffectedFlowObjects(kube: KubeClient): Promise<AffectedObjects[]> {
+  const lists = KINDS.map((kind) =>
+    listAll<StoredFlowObject>(kube, { apiVersion: `${GROUP}/v1alpha1`, kind }, undefined).catch(
+      (error: unknown) => {
+        if (isKindNotFound(error) || isNotFound(error) || isForbidden(error)) return [];
+        throw error;
+      },
+    ),
+  );
+  return matchFlowRules((await Promise.all(lists)).flat());
+}

@@ -1,0 +1,128 @@
+/** With default settings, no data is lost, and no two tenants take the same writes. The results are read by SQL. */
+import { PersistentVolumeClaim, type Kind } from 'drover/operator';
+import { describe, test } from 'vitest';
+import { LABELS } from '../../api/core/group.js';
+import { OBCluster } from '../../components/task-flow/oceanbase/kinds/cluster.js';
+import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
+import oceanbase from '../../components/task-flow/oceanbase/operator.js';
+import { oceanbaseOperator } from '../../local/operator.js';
+import { eventually } from '../../scripts/task-flow/eventually.js';
+import {
+  createCluster,
+  createTenantPair,
+  deleteWithData,
+  tenantSpec,
+  waitForOperation,
+} from '../../scripts/task-flow/oceanbase.js';
+import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
+import {
+  LONG_TIMEOUT,
+  runDroverInNamespace,
+  SHORT_WAITS,
+  useOperatorTestEnvironment,
+} from './support/environment.js';
+import { listTenantNames, readTenantColumn, runSql } from './support/sql.js';
+
+const environment = useOperatorTestEnvironment(oceanbase, await oceanbaseOperator(SHORT_WAITS));
+
+async function openSites(clusters = ['east', 'west'], labels = {}) {
+  const space = await OperatorTestNamespace.open(environment, { labels });
+  for (const name of clusters) await createCluster(space, name);
+  return space;
+}
+async function addTenant(space: OperatorTestNamespace, name: string, spec: object) {
+  await space.create(OBTenant, name, { spec });
+  return space.ready(OBTenant, name);
+}
+async function operate(space: OperatorTestNamespace, name: string, spec: object) {
+  await space.create(OBTenantOperation, name, { spec });
+  return (await waitForOperation(space, name)).at(-1);
+}
+const namespaceKey = ({ namespace }: OperatorTestNamespace) => ({
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  name: namespace,
+});
+/** The webhook fails open, so a busy machine may need a second try. */
+const refusalOf = (space: OperatorTestNamespace, kind?: Kind, name = '') =>
+  eventually(`the refusal to delete ${name || 'the namespace'}`, () =>
+    environment.kube.delete(kind ? space.key(kind, name) : namespaceKey(space), { dryRun: true }).then(
+      () => undefined,
+      ({ message }: Error) => (message.includes('try again') ? undefined : message),
+    ),
+  );
+
+describe.concurrent('default settings', LONG_TIMEOUT, () => {
+  test('[F7.6] [F6.2] a promoted standby, its cluster and its namespace are deleted only with consent', async ({
+    expect,
+  }) => {
+    const space = await openSites();
+    const switchover = await createTenantPair(space, 't');
+    expect(await operate(space, 'switch', { type: 'SWITCHOVER', switchover })).toBe('SUCCESSFUL');
+    await space.until(OBTenant, 'ts', ({ status }) => status?.tenantRole === 'PRIMARY');
+    await space.ready(OBTenant, 'tp');
+    const command = `drover flow protect obtenant/ts -n ${space.namespace} --off`;
+    expect(await refusalOf(space, OBTenant, 'ts')).toContain(command);
+    expect(await refusalOf(space, OBCluster, 'west')).toContain(command);
+    expect(await refusalOf(space)).toContain(command);
+
+    await space.annotate(OBCluster, 'east', 'ignore-deletion', 'true');
+    // As `kubectl replace` does.
+    await space.patch(OBCluster, 'east', {
+      metadata: { annotations: { [`${OBCluster.group}/ignore-deletion`]: null } },
+    });
+    expect(await refusalOf(space, OBTenant, 'tp')).toContain('in the protected OBCluster "east"');
+    expect(await runDroverInNamespace(space, 'flow', 'protect', 'obcluster/east', '--off')).toMatchObject({
+      code: 0,
+    });
+    await space.remove(OBTenant, 'tp');
+    await space.gone(OBTenant, 'tp');
+    expect(await listTenantNames(space, 'east')).not.toContain('tp');
+    expect(await readTenantColumn(space, 'west', 'ts', 'tenant_role')).toBe('PRIMARY');
+
+    await space.annotate(OBTenant, 'ts', 'ignore-deletion', 'false');
+    await eventually('the deletion', () => environment.kube.delete(namespaceKey(space)).catch(() => false));
+    await eventually(
+      'the end of the namespace',
+      async () => !(await environment.kube.get(namespaceKey(space))),
+    );
+  });
+
+  test('[F7.6] [F6.9] without the webhook, a primary outlives its deletion, also if its status shows a standby', async ({
+    expect,
+  }) => {
+    const space = await openSites(['east', 'west'], { [LABELS.admission]: 'disabled' });
+    await createTenantPair(space, 't');
+    await space.annotate(OBTenant, 'ts', 'pause-reconciling', 'true');
+    await space.waitForReason(OBTenant, 'ts', 'Paused');
+    await runSql(space, 'west', 'ALTER SYSTEM ACTIVATE STANDBY TENANT = ts');
+    for (const [kind, name] of [
+      [OBTenant, 'tp'],
+      [OBCluster, 'east'],
+      [OBTenant, 'ts'],
+    ] as const)
+      await space.remove(kind, name);
+    await space.annotate(OBTenant, 'ts', 'pause-reconciling', null);
+    for (const name of ['tp', 'ts'])
+      expect(await space.waitForReason(OBTenant, name, 'Protected')).toContain(`the data of tenant ${name}`);
+    await space.waitForReason(OBCluster, 'east', 'Protected');
+    expect([await listTenantNames(space, 'east'), await listTenantNames(space, 'west')]).toEqual([
+      ['tp'],
+      ['ts'],
+    ]);
+    expect(await space.list(PersistentVolumeClaim)).toHaveLength(6);
+
+    expect(await space.rescue('delete', OBTenant, 'ts')).toBe('Successful');
+    await space.gone(OBTenant, 'ts');
+    expect(await listTenantNames(space, 'west')).toEqual(['ts']);
+    await space.annotate(OBCluster, 'east', 'ignore-deletion', 'false');
+    await Promise.all([space.gone(OBCluster, 'east'), space.gone(OBTenant, 'tp')]);
+  });
+
+  test('[F7.6] one annotation deletes a primary', async ({ expect }) => {
+    const space = await openSites(['db']);
+    await addTenant(space, 'shop', tenantSpec('shop', 'db'));
+    await deleteWithData(space, OBTenant, 'shop');
+    expect(await listTenantNames(space, 'db')).toEqual([]);
+  });
+});
