@@ -164,6 +164,7 @@ describe.concurrent('backups and restores', LONG_TIMEOUT, () => {
     expect((await space.ready(OBTenant, 'past')).status?.tenantRole).toBe('PRIMARY');
     const { status } = await space.ready(OBTenantRestore, 'past-restore');
     expect(status?.restoreProgress?.restore_scn_display).toBe(timestamp.replace('Z', '000Z'));
+    await space.patch(OBTenant, 'past', { spec: { forceDelete: true } });
     await deleteWithData(space, OBTenant, 'past');
     expect(await poolsInWest()).not.toContain('pool_past_zone1');
   });

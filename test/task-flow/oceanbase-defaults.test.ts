@@ -11,6 +11,7 @@ import {
   createCluster,
   createTenantPair,
   deleteWithData,
+  poolsOf,
   tenantSpec,
   waitForOperation,
 } from '../../scripts/task-flow/oceanbase.js';
@@ -119,10 +120,28 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     await Promise.all([space.gone(OBCluster, 'east'), space.gone(OBTenant, 'tp')]);
   });
 
-  test('[F7.6] one annotation deletes a primary', async ({ expect }) => {
+  test('[F7.30] a deleted tenant stays in the recycle bin, also while its name is used again', async ({
+    expect,
+  }) => {
     const space = await openSites(['db']);
+    const readPools = async () =>
+      (await runSql(space, 'db', 'SELECT name FROM oceanbase.DBA_OB_RESOURCE_POOLS'))
+        .map(({ name }) => name)
+        .slice(1);
+    const recycled = expect.stringMatching(/^__recycle_/);
     await addTenant(space, 'shop', tenantSpec('shop', 'db'));
     await deleteWithData(space, OBTenant, 'shop');
-    expect(await listTenantNames(space, 'db')).toEqual([]);
+    await addTenant(space, 'shop', tenantSpec('shop', 'db', { forceDelete: true }));
+    await space.patch(OBTenant, 'shop', { spec: { pools: poolsOf(2) } });
+    expect((await space.ready(OBTenant, 'shop')).status?.resourcePool).toMatchObject([
+      { unitConfig: { maxCPU: '2' } },
+    ]);
+    expect(await listTenantNames(space, 'db')).toEqual([recycled, 'shop']);
+    expect(await readPools()).toEqual(['pool_shop_zone1', 'pool_shop_zone1$2']);
+    await deleteWithData(space, OBTenant, 'shop');
+    expect([await listTenantNames(space, 'db'), await readPools()]).toEqual([
+      [recycled],
+      ['pool_shop_zone1'],
+    ]);
   });
 });

@@ -291,7 +291,7 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
       'creating,running,maintaining whitelist,running,maintaining unit config,running,deleting,finalizer finished,gone',
     );
     expect((await effects(shared, /(unit|pool|tenant) .*shop/)).join()).toBe(
-      'create unit,create pool,create tenant,alter tenant,alter pool,drop tenant,drop pool,drop unit',
+      'create unit,create pool,create tenant,alter tenant,alter pool,drop tenant',
     );
   });
 
@@ -411,7 +411,7 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
       labels: { [LABELS.admission]: 'disabled' },
     });
     await createCluster(testNamespace, 'db');
-    await testNamespace.create(OBTenant, 't', { spec: tenantSpec('t', 'db') });
+    await testNamespace.create(OBTenant, 't', { spec: tenantSpec('t', 'db', { forceDelete: true }) });
     await testNamespace.ready(OBTenant, 't');
     await testNamespace.annotate(OBCluster, 'db', 'ignore-deletion', 'true');
     await testNamespace.until(OBCluster, 'db', ({ metadata }) => metadata.finalizers?.length === 1);

@@ -81,9 +81,12 @@ export const listZonePools = async (db: Session): Promise<ZonePool[]> =>
 
 /** A zone that has a pool could be stopped but never emptied. */
 export const zoneInUse = ({ zone, name }: ZonePool): Pending =>
-  pending(`zone ${zone} still has the pool ${name}; remove the pool from its OBTenant first`, {
-    reason: 'ZoneInUse',
-  });
+  pending(
+    `zone ${zone} still has the pool ${name}; remove the pool from its OBTenant first. If that is deleted, purge the tenant from the recycle bin and drop the pool`,
+    {
+      reason: 'ZoneInUse',
+    },
+  );
 
 /** A watch that reconciles a zone, server or parameter when its cluster changes. */
 export const ownClusterWatch = {

@@ -12,6 +12,15 @@ it.each([
     Object.entries(given).map(([name, value]) => [`oceanbase.oceanbase.com/${name}`, value]),
   );
   expect(
-    matchFlowRules([{ kind, metadata: { name: 'it', annotations }, status }]).map(({ id }) => id),
+    matchFlowRules([
+      { kind, metadata: { name: 'it', annotations }, spec: { forceDelete: true }, status },
+    ]).map(({ id }) => id),
   ).toEqual(ids);
+});
+
+it('names the tenants that go to the recycle bin', () => {
+  const metadata = { name: 'shop', namespace: 'db' };
+  expect(matchFlowRules([{ kind: 'OBTenant', metadata }])).toMatchObject([
+    { id: 'recycle-bin', objects: [{ kind: 'OBTenant', ...metadata }] },
+  ]);
 });

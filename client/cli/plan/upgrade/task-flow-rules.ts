@@ -10,6 +10,7 @@ const KINDS = ['OBTenant'];
 interface StoredFlowObject {
   kind: string;
   metadata: { name: string; namespace?: string; annotations?: Record<string, string> };
+  spec?: { forceDelete?: boolean };
   status?: { tenantRole?: string };
 }
 
@@ -24,6 +25,11 @@ const RULES: readonly (Omit<AffectedObjects, 'objects'> & {
     step: `deleting a primary, its cluster or its namespace is now refused; where a script or a revert should do that, first set the annotation ${GROUP}/ignore-deletion to "false" on the OBTenant, which also replaces removing that annotation`,
     affects: (object) =>
       object.status?.tenantRole === 'PRIMARY' && annotationOf(object, 'ignore-deletion') !== 'false',
+  },
+  {
+    id: 'recycle-bin',
+    step: 'a deleted tenant now goes to the recycle bin, where it keeps its pools until you purge it; to free them at once, set forceDelete: true',
+    affects: ({ kind, spec }) => kind === 'OBTenant' && spec?.forceDelete !== true,
   },
 ];
 

@@ -43,7 +43,11 @@ const CLASSES: readonly (readonly [ErrorClass, ...number[]])[] = [
   [final('AccessDenied'), ERRNO.accessDenied],
   [final('MissingGrant'), 1044, 1142, 1143, 1227],
   [final('UnknownCharset', 'correct spec.charset or spec.collate'), 1115, 1253, 1273],
-  [final('UnitTooLarge', 'ask for a smaller unit, or add servers'), 4624, 4733],
+  [
+    final('UnitTooLarge', 'ask for a smaller unit, add servers, or free the pools in the recycle bin'),
+    4624,
+    4733,
+  ],
   [final('NotEnoughServers', 'lower unitNum, or add servers to the zone'), 4656, 4734],
   [final('InvalidUnit', "correct the pool's resource"), 4659, 4736],
   [final('InvalidValue', 'correct the value'), 4147],

@@ -25,7 +25,7 @@ const primaryAlive = (tenant: string, cluster: string): TaskError =>
   );
 
 const isServingPrimary = async (tenant: Omit<FoundTenant, 'object'>): Promise<boolean> =>
-  tenant.row.role === 'PRIMARY' && (await describeOutage(tenant)) === undefined;
+  tenant.row.role === 'PRIMARY' && !tenant.row.isInRecycleBin && (await describeOutage(tenant)) === undefined;
 
 /** Checks the source that the database reports, which need not have an OBTenant. */
 async function checkLogSource(c: ReadContext, { db, row }: FoundTenant): Promise<void> {

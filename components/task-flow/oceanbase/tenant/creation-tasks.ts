@@ -114,9 +114,9 @@ async function ensureTenant(c: Context): Promise<Pending | void> {
           `the database reports the tenant as ${row.status}; if it stays so, delete the OBTenant and create it again`,
         );
   }
-  await ensurePools(c);
+  const pools = await ensurePools(c);
   const { tenantName: name, charset, collate, connectWhiteList: whiteList } = c.spec;
-  const tenant = { ...desiredPlacement(c.spec), name, comment: c.object.metadata.uid ?? '' };
+  const tenant = { ...desiredPlacement(c.spec), pools, name, comment: c.object.metadata.uid ?? '' };
   if (c.status === 'creating')
     return db.run(c, 'create tenant', { ...tenant, charset, collate: collate || undefined, whiteList });
   const source = await buildLogSourceLogin(c, await findTenant(c, sourceTenantName(c.spec)), c.object);
@@ -125,7 +125,9 @@ async function ensureTenant(c: Context): Promise<Pending | void> {
 
 const creation = { ...SLOW_STATEMENT, run: withCleanup(ensureTenant) };
 
-export const createPools = task('create resource pool and config', { run: withCleanup(ensurePools) });
+export const createPools = task('create resource pool and config', {
+  run: withCleanup(async (c) => void (await ensurePools(c))),
+});
 export const createTenant = task('create tenant with clear', creation);
 export const createStandby = task('create empty standby tenant', creation);
 

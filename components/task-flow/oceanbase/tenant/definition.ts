@@ -13,6 +13,7 @@ import {
   hasDesiredSize,
   isOtherCharset,
   sourceTenantName,
+  withoutPoolNumber,
 } from './desired.js';
 import { edits } from './edits.js';
 import * as l from './later-tasks.js';
@@ -36,7 +37,8 @@ function selectChange(
   { row, pools, whiteList }: TenantFacts,
 ): StatusOf<typeof OBTenant> | undefined {
   const wanted = desiredPlacement(spec);
-  if (wanted.pools.some((name) => !pools.some((pool) => pool.name === name))) return 'adding resource pool';
+  if (wanted.pools.some((name) => !pools.some((pool) => withoutPoolNumber(pool.name) === name)))
+    return 'adding resource pool';
   if (pools.length > wanted.pools.length) return 'deleting resource pool';
   if (row.isChangingLocality || normalizeLocality(row.locality) !== wanted.locality)
     return 'maintaining locality';
@@ -44,7 +46,7 @@ function selectChange(
   if (row.role === 'PRIMARY' && whiteList !== spec.connectWhiteList) return 'maintaining whitelist';
   if (pools.some(({ unitNum }) => unitNum !== spec.unitNum)) return 'maintaining unit num';
   const hasSizes = desiredPools(spec).every((pool) =>
-    pools.some(({ name, unit }) => name === pool.name && hasDesiredSize(unit.size, pool)),
+    pools.some(({ name, unit }) => withoutPoolNumber(name) === pool.name && hasDesiredSize(unit.size, pool)),
   );
   return hasSizes ? undefined : 'maintaining unit config';
 }

@@ -23,6 +23,9 @@ export interface DesiredPool {
 export const isNamedAfter = ({ tenantName }: Spec, name: string): boolean =>
   /^(?:pool|unitconfig)_(.+)_[^_]+$/.exec(name)?.[1] === tenantName;
 
+/** A pool gets a number such as `$2` while a dropped tenant in the recycle bin has its name. */
+export const withoutPoolNumber = (name: string): string => name.replace(/\$\d+$/, '');
+
 export const desiredPools = ({ pools, tenantName }: Spec): DesiredPool[] =>
   pools.map(({ zone, resource }, index) => ({
     path: `spec.pools[${index}]`,

@@ -5,7 +5,7 @@ import type { Session } from '../database/session.js';
 import type { PoolRow, TenantRow } from '../database/views/tenant.js';
 import { withSpecPath } from '../failures.js';
 import type { OBTenant } from '../kinds/tenant.js';
-import { desiredPools, hasDesiredSize, isNamedAfter } from './desired.js';
+import { desiredPools, hasDesiredSize, isNamedAfter, withoutPoolNumber } from './desired.js';
 import type { DesiredPool } from './desired.js';
 import { lookUpTenant, rejectForeignRow } from './lookup.js';
 
@@ -31,14 +31,30 @@ export async function resizeUnit(
   await withSpecPath(pool.path, db.run(c, 'alter unit', { name: unit.name, size }));
 }
 
-export async function ensurePools(c: Context): Promise<void> {
+/** Returns the pool that the tenant has in a zone, or else the first name that no other tenant has. */
+function namePool(pool: DesiredPool, own: readonly PoolRow[], foreign: readonly PoolRow[]): DesiredPool {
+  let name = own.find((one) => withoutPoolNumber(one.name) === pool.name)?.name ?? pool.name;
+  const taken = new Set(foreign.map((one) => one.name));
+  for (let number = 2; taken.has(name); number += 1) name = `${pool.name}$${number}`;
+  return { ...pool, name, unit: pool.unit + name.slice(pool.name.length) };
+}
+
+/** @returns the names of the pools */
+export async function ensurePools(c: Context): Promise<string[]> {
   const found = await lookUpTenant(c, c.object);
   rejectForeignRow(found);
-  const { db, row } = found;
+  const { db } = found;
   const present = await db.read('pools');
+  // Read after the pools, so that it has a tenant that a lost attempt has just created with them.
+  const tenants = await db.read('tenants');
+  const holderOf = ({ tenantId }: PoolRow): string | undefined =>
+    tenants.find(({ id }) => id === tenantId)?.name;
+  const own = present.filter((pool) => holderOf(pool) === c.spec.tenantName);
+  const foreign = present.filter((pool) => holderOf(pool) !== undefined && !own.includes(pool));
+  const pools = desiredPools(c.spec).map((pool) => namePool(pool, own, foreign));
   // All pools of a tenant must have the same number of units. Another flow changes that number.
-  const { unitNum } = (row && present.find(({ tenantId }) => tenantId === row.id)) ?? c.spec;
-  for (const pool of desiredPools(c.spec)) {
+  const { unitNum } = own[0] ?? c.spec;
+  for (const pool of pools) {
     if (present.some(({ name }) => name === pool.name)) continue;
     const unit = (await db.read('units')).find(({ name }) => name === pool.unit);
     if (unit === undefined)
@@ -46,6 +62,7 @@ export async function ensurePools(c: Context): Promise<void> {
     else await resizeUnit(c, db, unit, pool);
     await withSpecPath(pool.path, db.run(c, 'create pool', { ...pool, unitNum }));
   }
+  return pools.map(({ name }) => name).toSorted();
 }
 
 /**

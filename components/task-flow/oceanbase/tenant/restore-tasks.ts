@@ -8,7 +8,7 @@ import { describeChild } from '../relations.js';
 import { planCreation } from './creation-tasks.js';
 import type { Creation } from './creation-tasks.js';
 import { desiredPlacement, isStandby, sourceTenantName } from './desired.js';
-import { dropFreePools } from './pools.js';
+import { dropFreePools, ensurePools } from './pools.js';
 
 type Restore = ObjectOf<typeof OBTenantRestore>;
 /** Records the OBTenantRestore of an earlier try, which a repeated attempt could not tell from its own. */
@@ -30,7 +30,8 @@ export const createRestore = task<RestorePlan>('create tenant restore job cr', {
     if (source?.restore === undefined)
       throw failed('Invalid', 'spec.source.restore is missing; set it again');
     for (const restore of c.plan.previous) await c.remove(OBTenantRestore, restore);
-    const { pools, primaryZone, locality } = desiredPlacement(c.spec);
+    const pools = await ensurePools(c);
+    const { primaryZone, locality } = desiredPlacement(c.spec);
     await c.ensure(OBTenantRestore, {
       metadata: { name: `${c.name}-restore`, labels: { 'ref-obcluster': obcluster } },
       spec: {

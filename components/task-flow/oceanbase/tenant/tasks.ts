@@ -5,7 +5,7 @@ import { SLOW_STATEMENT } from '../database/session.js';
 import { withSpecPath } from '../failures.js';
 import { OBTenant } from '../kinds/tenant.js';
 import { allowsDeletion, describeTenantLoss } from '../protection.js';
-import { desiredPlacement, desiredPools } from './desired.js';
+import { desiredPlacement, desiredPools, withoutPoolNumber } from './desired.js';
 import { findTenant, lookUpTenant } from './lookup.js';
 import { dropFreePools, ensurePools, listPoolsOf, resizeUnit } from './pools.js';
 import { findTenantJob, moveReplicas, MOVES_DATA } from './replicas.js';
@@ -44,7 +44,7 @@ export const applyUnitConfig = task('maintain unit config', {
   async run(c) {
     const tenant = await findTenant(c, c.name);
     for (const { name, unit } of await listPoolsOf(tenant)) {
-      const wanted = desiredPools(c.spec).find((one) => one.name === name);
+      const wanted = desiredPools(c.spec).find((one) => one.name === withoutPoolNumber(name));
       if (wanted !== undefined) await resizeUnit(c, tenant.db, unit, wanted);
     }
   },
@@ -52,12 +52,12 @@ export const applyUnitConfig = task('maintain unit config', {
 
 /** The database lets the list of a tenant's pools change by one pool at a time. */
 async function attachPools(c: Context): Promise<Pending | undefined> {
-  await ensurePools(c);
+  const wanted = await ensurePools(c);
   const tenant = await findTenant(c, c.name);
   const job = await findTenantJob(tenant);
   if (job !== undefined) return job;
   const pools = (await listPoolsOf(tenant)).map(({ name }) => name);
-  for (const pool of desiredPlacement(c.spec).pools.filter((name) => !pools.includes(name))) {
+  for (const pool of wanted.filter((name) => !pools.includes(name))) {
     pools.push(pool);
     await tenant.db.run(c, 'alter tenant', { name: tenant.row.name, pools });
   }
@@ -80,7 +80,8 @@ export const deletePools = task('delete pool', {
     if (moving !== undefined) return moving;
     const tenant = await findTenant(c, c.name);
     let pools = (await listPoolsOf(tenant)).map(({ name }) => name);
-    for (const surplus of pools.filter((name) => !desiredPlacement(c.spec).pools.includes(name))) {
+    const wanted = desiredPlacement(c.spec).pools;
+    for (const surplus of pools.filter((name) => !wanted.includes(withoutPoolNumber(name)))) {
       pools = pools.filter((name) => name !== surplus);
       await tenant.db.run(c, 'alter tenant', { name: tenant.row.name, pools });
     }
@@ -113,14 +114,11 @@ export const deleteTenant = task('delete tenant', {
         name: row.name,
         force: c.spec.forceDelete || row.status !== 'NORMAL',
       });
-    const [held] = await dropFreePools(c, db);
-    if (held === undefined) return undefined;
-    const holder = (await db.read('tenants')).find(({ id }) => id === held.tenantId);
-    if (holder?.status !== 'NORMAL')
-      return pending(`the database is still dropping tenant ${c.spec.tenantName}`);
-    c.log.warn(
-      `the pools remain, because tenant ${holder.name} has them; purge the recycle bin and drop them`,
-    );
-    return undefined;
+    const held = await dropFreePools(c, db);
+    const tenants = held.length === 0 ? [] : await db.read('tenants');
+    // A tenant in the recycle bin keeps its pools, and has the status NORMAL.
+    return held.every(({ tenantId }) => tenants.find(({ id }) => id === tenantId)?.status === 'NORMAL')
+      ? undefined
+      : pending(`the database is still dropping tenant ${c.spec.tenantName}`);
   },
 });

@@ -97,6 +97,8 @@ export const TENANT_STATEMENTS = {
   }),
   'drop tenant': ({ name, force }: Named<{ force: boolean }>): Statement => ({
     sql: sql`DROP TENANT ${identifier(name)}${force ? sql` FORCE` : sql``}`,
+    // The recycle bin is off by default, and the tenant would then be gone at once.
+    before: force ? undefined : sql`SET recyclebin = ON`,
     timeout: 'tenant',
     errors: { 5157: DONE },
   }),

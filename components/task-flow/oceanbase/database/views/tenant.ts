@@ -32,6 +32,7 @@ export interface TenantRow {
   comment: string;
   /** NORMAL, or CREATING, RESTORE or DROPPING while the tenant cannot be used. */
   status: string;
+  isInRecycleBin: boolean;
   /** PRIMARY, STANDBY or RESTORE. */
   role: string;
   switchoverStatus: string;
@@ -100,6 +101,7 @@ const parseTenant = (row: Row, { info = '' }: Row): TenantRow => ({
   id: Number(row.tenant_id),
   comment: info,
   status: row.status ?? '',
+  isInRecycleBin: row.in_recyclebin === 'YES',
   role: row.tenant_role ?? '',
   switchoverStatus: row.switchover_status ?? '',
   roleChangedAt: Math.floor(Number(row.switchover_epoch ?? 0) / 1000),
@@ -141,7 +143,7 @@ export const TENANT_VIEWS = {
   /** Includes `sys`, meta tenants, and the tenants in the recycle bin under the names that they have there. */
   tenants: (): View<TenantRow[]> => ({
     queries: [
-      sql`SELECT tenant_id, tenant_name, status, tenant_role, switchover_status, switchover_epoch, locality, previous_locality, primary_zone, log_mode, recovery_until_scn, sync_scn FROM oceanbase.DBA_OB_TENANTS`,
+      sql`SELECT tenant_id, tenant_name, status, in_recyclebin, tenant_role, switchover_status, switchover_epoch, locality, previous_locality, primary_zone, log_mode, recovery_until_scn, sync_scn FROM oceanbase.DBA_OB_TENANTS`,
       sql`SELECT tenant_id, info FROM oceanbase.__all_tenant`,
     ],
     parse: joinOn('tenant_id', parseTenant),
