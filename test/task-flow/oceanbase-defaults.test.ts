@@ -11,6 +11,7 @@ import {
   createCluster,
   createTenantPair,
   deleteWithData,
+  injectDatabaseFault,
   poolsOf,
   tenantSpec,
   waitForOperation,
@@ -22,7 +23,7 @@ import {
   SHORT_WAITS,
   useOperatorTestEnvironment,
 } from './support/environment.js';
-import { listTenantNames, readTenantColumn, runSql } from './support/sql.js';
+import { acceptsWrite, listTenantNames, readTenantColumn, runSql } from './support/sql.js';
 
 const environment = useOperatorTestEnvironment(oceanbase, await oceanbaseOperator(SHORT_WAITS));
 
@@ -143,5 +144,46 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
       [recycled],
       ['pool_shop_zone1'],
     ]);
+  });
+
+  test('[F8.11] a superseded primary returns read-only with its data, and takes writes again if the failover was a test', async ({
+    expect,
+  }) => {
+    const space = await openSites();
+    await createTenantPair(space, 't');
+    const dead = await injectDatabaseFault(space, { mode: 'dead', cluster: 'east' });
+    expect(await operate(space, 'over', { type: 'FAILOVER', failover: { standbyTenant: 'ts' } })).toBe(
+      'SUCCESSFUL',
+    );
+    await dead.clear();
+    expect(await space.waitForReason(OBTenant, 'tp', 'Superseded')).toContain('is read-only');
+    expect([
+      await acceptsWrite(space, 'east', 'tp', 'a'),
+      await acceptsWrite(space, 'west', 'ts', 'b'),
+    ]).toEqual([false, true]);
+    expect(await runSql(space, 'east', 'SELECT user FROM mysql.user', { user: 'root@tp' })).toEqual([
+      { user: 'root' },
+      { user: 'standbyro' },
+    ]);
+    expect(await refusalOf(space, OBTenant, 'tp')).toContain('a former primary');
+
+    await space.annotate(OBTenant, 'ts', 'independent', 'true');
+    await space.ready(OBTenant, 'tp');
+    expect([
+      await acceptsWrite(space, 'east', 'tp', 'c'),
+      await acceptsWrite(space, 'west', 'ts', 'd'),
+    ]).toEqual([true, true]);
+  });
+
+  test('[F8.11] a standby that is independent from the start fences no primary', async ({ expect }) => {
+    const space = await openSites();
+    await createTenantPair(space, 't');
+    await space.annotate(OBTenant, 'ts', 'independent', 'true');
+    await operate(space, 'test', { type: 'FAILOVER', force: true, failover: { standbyTenant: 'ts' } });
+    await space.until(OBTenant, 'ts', ({ status }) => status?.origin?.endsWith('-independent') === true);
+    await space.patch(OBTenant, 'tp', { spec: { connectWhiteList: '10.%' } });
+    await space.ready(OBTenant, 'tp');
+    expect(await acceptsWrite(space, 'east', 'tp', 'a')).toBe(true);
+    expect(space.trace(OBTenant, 'tp')).not.toContain('fencing');
   });
 });

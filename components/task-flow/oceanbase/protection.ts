@@ -17,9 +17,10 @@ export const allowsDeletion = (object: Resource): boolean =>
 
 /** Returns what a tenant is, if it may have writes that no other tenant has. */
 function describeOwnData(tenant: Tenant): string | undefined {
-  const { tenantRole, supersededBy, roleChangedAt } = tenant.status ?? {};
+  const { tenantRole, supersededBy, fencedBy, roleChangedAt } = tenant.status ?? {};
   if (tenantRole === 'PRIMARY') return 'a primary';
-  if (supersededBy && roleChangedAt) return 'a former primary, whose last writes its successor may lack';
+  if (fencedBy || (supersededBy && roleChangedAt))
+    return 'a former primary, whose last writes its successor may lack';
   return getLockHolder(OBTenant, tenant) && 'a standby that an operation may have promoted';
 }
 

@@ -10,6 +10,7 @@ import {
   injectDatabaseFault,
   waitForOperation,
   poolsOf,
+  readTenantRoles,
   tenantSpec,
   topologyOf,
 } from '../../../scripts/task-flow/oceanbase.js';
@@ -85,8 +86,16 @@ async function operations(testNamespace: OperatorTestNamespace): Promise<string[
     await testNamespace.create(OBTenantOperation, name, { spec });
     return (await waitForOperation(testNamespace, name)).at(-1);
   };
+  const fenceAndUnfence = async (): Promise<string> => {
+    await testNamespace.waitForReason(OBTenant, primaryTenant, 'Superseded');
+    const fenced = await readTenantRoles(testNamespace, [primaryTenant]);
+    await testNamespace.annotate(OBTenant, standbyTenant, 'independent', 'true');
+    await testNamespace.ready(OBTenant, primaryTenant);
+    return [...fenced, ...(await readTenantRoles(testNamespace, [primaryTenant]))].join();
+  };
   const results = [
     await operate('failover', { type: 'FAILOVER', force: true, failover: { standbyTenant } }),
+    await fenceAndUnfence(),
     // The log redacts passwords, so on the primary this would be mistaken for a repeat of a statement from its
     // creation.
     await operate('password', {
@@ -101,14 +110,25 @@ async function operations(testNamespace: OperatorTestNamespace): Promise<string[
   await eventually('the reset', () => testNamespace.trace(OBCluster, 'east').includes('modify parameter'));
   await testNamespace.ready(OBCluster, 'east');
   return [
-    ...findMismatch('the results', results, ['SUCCESSFUL', 'SUCCESSFUL', 'Successful', 'Successful']),
+    ...findMismatch('the results', results, [
+      'SUCCESSFUL',
+      'STANDBY,PRIMARY',
+      'SUCCESSFUL',
+      'Successful',
+      'Successful',
+    ]),
     ...findMismatch(
       'resets',
       testNamespace.trace(OBCluster, 'east').filter((status) => status === 'modify parameter').length,
       1,
     ),
     ...(await auditFlowEffects(testNamespace, {
-      effects: { 'activate standby': 1, 'drop tenant': 0 },
+      effects: {
+        'activate standby': 1,
+        'switchover to standby': 1,
+        'switchover to primary': 1,
+        'drop tenant': 0,
+      },
       servers: 2,
     })),
   ];

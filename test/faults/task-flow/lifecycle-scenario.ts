@@ -1,4 +1,4 @@
-/** The lifecycle of two clusters: zone changes, a lost Pod, a backup, a restore and a switchover. */
+/** The lifecycle of two clusters: zone changes, a lost Pod, a backup, a restore, a switchover and a failover. */
 import { getLockHolder } from '../../../api/task-flow/annotations.js';
 import { Pod } from '../../../api/task-flow/built-in.js';
 import { OBCluster, OBServer, OBZone } from '../../../components/task-flow/oceanbase/kinds/cluster.js';
@@ -10,6 +10,7 @@ import {
   waitForOperation,
   poolsOf,
   readTenantRoles,
+  tenantSpec,
   topologyOf,
 } from '../../../scripts/task-flow/oceanbase.js';
 import { OBTenantBackupPolicy } from '../../../components/task-flow/oceanbase/kinds/backup.js';
@@ -24,16 +25,16 @@ const EFFECTS = {
   'add server': 2,
   'delete server': 2,
   'delete zone': 1,
-  'create tenant': 2,
+  'create tenant': 3,
   // The tenant's unit, and the pool of `sys` twice.
   'alter pool': 3,
   'alter tenant': 2,
   'start archiving': 1,
   backup: 1,
   restore: 1,
-  'activate standby': 1,
+  'activate standby': 2,
   'stop archiving': 1,
-  'switchover to standby': 1,
+  'switchover to standby': 2,
   'switchover to primary': 1,
   'set log source': 1,
   'drop tenant': 1,
@@ -103,7 +104,20 @@ export async function lifecycleScenario(testNamespace: OperatorTestNamespace): P
     await testNamespace.remove(OBTenant, pair.primaryTenant);
     await testNamespace.gone(OBTenant, pair.primaryTenant);
   }
-  await Promise.all([zones().then(lostPod), backups().then(tenants)]);
+  async function failover(): Promise<void> {
+    const source = { tenantRole: 'STANDBY', source: { tenant: pair.standbyTenant } };
+    await testNamespace.create(OBTenant, 'back', { spec: tenantSpec('back', 'east', source) });
+    await testNamespace.ready(OBTenant, 'back');
+    await testNamespace.create(OBTenantOperation, 'over', {
+      spec: { type: 'FAILOVER', force: true, failover: { standbyTenant: 'back' } },
+    });
+    await testNamespace.waitForReason(OBTenant, pair.standbyTenant, 'Superseded');
+    const roles = await retrySimulatorCall(() =>
+      readTenantRoles(testNamespace, [pair.standbyTenant, 'back']),
+    );
+    check('roles after a failover', roles, ['STANDBY', 'PRIMARY']);
+  }
+  await Promise.all([zones().then(lostPod), backups().then(tenants).then(failover)]);
 
   violations.push(...(await auditFlowEffects(testNamespace, { effects: EFFECTS, servers: 5 })));
   // The webhook refuses this, or else a finalizer holds it.
@@ -112,9 +126,9 @@ export async function lifecycleScenario(testNamespace: OperatorTestNamespace): P
     (error: unknown) => check('the refusal', String(error).includes('to delete the data'), true),
   );
   const kept = await retrySimulatorCall(() => readTenantRoles(testNamespace, [pair.standbyTenant]));
-  check('a promoted standby that was deleted without consent', kept, ['PRIMARY']);
+  check('a former primary that was deleted without consent', kept, ['STANDBY']);
   for (const name of ['east', 'west']) await deleteWithData(testNamespace, OBCluster, name);
-  for (const name of [pair.standbyTenant, 'copy']) {
+  for (const name of [pair.standbyTenant, 'back', 'copy']) {
     await testNamespace.remove(OBTenant, name);
     await testNamespace.gone(OBTenant, name);
   }

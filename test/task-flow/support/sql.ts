@@ -34,6 +34,13 @@ export const acceptsLogin = (space: OperatorTestNamespace, cluster: string, user
     (error: Error) => (error.message.includes('1045') ? false : Promise.reject(error)),
   );
 
+/** Users are the only data of a simulated tenant. */
+export const acceptsWrite = (space: OperatorTestNamespace, cluster: string, tenant: string, row: string) =>
+  runSql(space, cluster, `CREATE USER ${row}`, { user: `root@${tenant}` }).then(
+    () => true,
+    (error: Error) => (error.message.includes('read only') ? false : Promise.reject(error)),
+  );
+
 /** The names of a cluster's own tenants, including those in the recycle bin. */
 export const listTenantNames = async (space: OperatorTestNamespace, cluster: string) =>
   (

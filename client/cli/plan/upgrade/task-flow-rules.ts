@@ -11,7 +11,7 @@ interface StoredFlowObject {
   kind: string;
   metadata: { name: string; namespace?: string; annotations?: Record<string, string> };
   spec?: { forceDelete?: boolean };
-  status?: { tenantRole?: string };
+  status?: { tenantRole?: string; supersededBy?: string };
 }
 
 const annotationOf = ({ metadata }: StoredFlowObject, name: string): string | undefined =>
@@ -30,6 +30,11 @@ const RULES: readonly (Omit<AffectedObjects, 'objects'> & {
     id: 'recycle-bin',
     step: 'a deleted tenant now goes to the recycle bin, where it keeps its pools until you purge it; to free them at once, set forceDelete: true',
     affects: ({ kind, spec }) => kind === 'OBTenant' && spec?.forceDelete !== true,
+  },
+  {
+    id: 'fenced-primaries',
+    step: `a superseded primary now becomes read-only; if it is still in use, first annotate the OBTenant in its status.supersededBy with ${GROUP}/independent=true`,
+    affects: ({ status }) => status?.tenantRole === 'PRIMARY' && Boolean(status.supersededBy),
   },
 ];
 

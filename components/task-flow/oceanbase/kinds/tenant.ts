@@ -109,6 +109,7 @@ export const OBTenant = defineKind({
     supersededBy: textField(
       'The OBTenant that a failover has promoted, if it has left this one behind.',
     ).optional(),
+    fencedBy: textField('The OBTenant whose promotion makes this former primary read-only.').optional(),
     credentials: credentials.describe('The Secrets whose passwords the database has accepted.'),
   }),
   statuses: [
@@ -120,6 +121,8 @@ export const OBTenant = defineKind({
     'restore failed',
     'running',
     'switching role',
+    'fencing',
+    'unfencing',
     'adding resource pool',
     'deleting resource pool',
     'maintaining locality',

@@ -53,7 +53,7 @@ async function requireCurrent(c: ReadContext, name: string | undefined): Promise
   if (successor !== undefined)
     throw failed(
       'TenantSuperseded',
-      `OBTenant "${name}" was left behind when "${successor}" became the primary, and lacks its writes; to return, create it again as a standby and switch over`,
+      `OBTenant "${name}" was left behind when "${successor}" became the primary, and lacks its writes; to return, create it again as a standby and switch over. If "${successor}" is lost for good, abandon that OBTenant first`,
     );
 }
 

@@ -16,6 +16,7 @@ import {
   withoutPoolNumber,
 } from './desired.js';
 import { edits } from './edits.js';
+import { fence, unfence } from './fence-tasks.js';
 import * as l from './later-tasks.js';
 import { normalizeLocality, normalizePrimaryZone } from './locality.js';
 import { observe } from './observe.js';
@@ -63,15 +64,27 @@ function selectAddition({
   return replay.kind === 'differs' && isReplayRequested ? 'maintaining log replay' : undefined;
 }
 
-const describeSuccessor = (successor: string, role: string): string =>
-  role === 'STANDBY'
-    ? `OBTenant "${successor}" became the primary in a failover, and this standby does not get its log; save what you need, and create it again with that source`
-    : `OBTenant "${successor}" became the primary in a failover, and this tenant still accepts writes that it never gets; stop this tenant's clients, save what you need, and create it again as a standby. If that was a test, annotate "${successor}" with oceanbase.oceanbase.com/independent=true instead`;
+/** This comes before any other change, because the writes that a superseded primary takes are lost. */
+function selectFence({ row, fencedBy, isFenceLifted }: TenantFacts): StatusOf<typeof OBTenant> | undefined {
+  if (row.role === 'PRIMARY' && fencedBy !== undefined) return 'fencing';
+  return isFenceLifted ? 'unfencing' : undefined;
+}
+
+function describeSuperseded({ successor, fencedBy }: TenantFacts): string | undefined {
+  if (fencedBy === undefined)
+    return (
+      successor &&
+      `OBTenant "${successor}" became the primary in a failover, and this standby does not get its log; save what you need, and create it again with that source`
+    );
+  return successor === undefined
+    ? `this tenant is read-only since OBTenant "${fencedBy}" became the primary, and lacks the writes since then; to use it anyway, request a FAILOVER to it`
+    : `OBTenant "${successor}" became the primary in a failover, so this tenant is read-only; save what you need, and create it again as a standby. If that was a test, annotate "${successor}" with oceanbase.oceanbase.com/independent=true instead`;
+}
 
 function findProblem(spec: Spec, facts: TenantFacts): Pending | undefined {
-  const { charset, lag, outage, successor } = facts;
-  if (successor !== undefined)
-    return pending(describeSuccessor(successor, facts.row.role), { reason: 'Superseded' });
+  const { charset, lag, outage } = facts;
+  const superseded = describeSuperseded(facts);
+  if (superseded !== undefined) return pending(superseded, { reason: 'Superseded' });
   if (outage !== undefined) return pending(outage, { reason: 'ReplicasDown' });
   const login = facts.root.problem ?? facts.standbyUser.problem;
   if (login !== undefined) return login;
@@ -90,6 +103,7 @@ function findProblem(spec: Spec, facts: TenantFacts): Pending | undefined {
 const areRelated = (a: Tenant, b: Tenant): boolean =>
   a.metadata.name === sourceTenantName(b.spec) ||
   b.metadata.name === sourceTenantName(a.spec) ||
+  a.metadata.name === b.status?.fencedBy ||
   (a.metadata.name !== b.metadata.name &&
     a.status?.origin !== undefined &&
     a.status.origin === b.status?.origin);
@@ -121,7 +135,13 @@ export const tenant = defineResource(OBTenant, {
         `tenant ${spec.tenantName} no longer exists in the database; reset the status to creating to create an empty one`,
         { reason: 'TenantNotFound' },
       );
-    return selectChange(spec, facts) ?? selectAddition(facts) ?? findProblem(spec, facts) ?? 'running';
+    return (
+      selectFence(facts) ??
+      selectChange(spec, facts) ??
+      selectAddition(facts) ??
+      findProblem(spec, facts) ??
+      'running'
+    );
   },
   flows: [
     flow('create tenant', {
@@ -160,6 +180,8 @@ export const tenant = defineResource(OBTenant, {
     flow('maintain root password', { on: 'maintaining root password', tasks: [l.setFirstPassword] }),
     flow('maintain standby user', { on: 'maintaining standby user', tasks: [l.createStandbyUser] }),
     flow('maintain log replay', { on: 'maintaining log replay', tasks: [l.applyReplay] }),
+    flow('fence tenant', { on: 'fencing', tasks: [fence] }),
+    flow('unfence tenant', { on: 'unfencing', tasks: [unfence] }),
     flow('delete tenant', {
       on: 'deleting',
       to: 'finalizer finished',

@@ -40,12 +40,19 @@ export const listOtherCopies = (tenant: Tenant, all: readonly Tenant[]): Tenant[
 const primarySince = ({ status }: Tenant): number =>
   status?.tenantRole === 'PRIMARY' ? timeOf(status.roleChangedAt) : NaN;
 
+/** Whether the operator has made a superseded primary read-only (F8.11). */
+const isFenced = ({ status }: Tenant): boolean =>
+  status?.tenantRole === 'STANDBY' && Boolean(status.fencedBy);
+
+/** For comparisons with the primaries: a fenced tenant comes before all of them. */
+const lastPrimarySince = (tenant: Tenant): number => (isFenced(tenant) ? 0 : primarySince(tenant));
+
 /** A promoted tenant that is to stay beside its former primary gets an origin of its own, which its later standbys inherit. */
 export function nextOriginOf(tenant: Tenant, all: readonly Tenant[]): string {
   const splits =
     getOceanbaseAnnotation(tenant, 'independent') === 'true' &&
     findSuccessor(tenant, all) === undefined &&
-    listOtherCopies(tenant, all).some((other) => primarySince(other) < primarySince(tenant));
+    listOtherCopies(tenant, all).some((other) => lastPrimarySince(other) < primarySince(tenant));
   return splits ? `${tenant.metadata.uid}-independent` : originOf(tenant, all);
 }
 
@@ -55,7 +62,19 @@ const findPrimaryAfter = (time: number, copies: readonly Tenant[]): string | und
 
 /** Returns the name of a copy that became a primary later than this primary did. */
 export const findSuccessor = (tenant: Tenant, all: readonly Tenant[]): string | undefined =>
-  findPrimaryAfter(primarySince(tenant), listOtherCopies(tenant, all));
+  findPrimaryAfter(lastPrimarySince(tenant), listOtherCopies(tenant, all));
+
+/** Whether the tenant that fenced this one has become independent. Of several fenced copies, a user has to choose one. */
+export function isFenceLifted(tenant: Tenant, all: readonly Tenant[]): boolean {
+  const promoted = all.find(({ metadata }) => metadata.name === tenant.status?.fencedBy);
+  return (
+    isFenced(tenant) &&
+    promoted !== undefined &&
+    getOceanbaseAnnotation(promoted, 'independent') === 'true' &&
+    originOf(promoted, all) !== originOf(tenant, all) &&
+    !listOtherCopies(tenant, all).some((copy) => isFenced(copy) || copy.status?.tenantRole === 'PRIMARY')
+  );
+}
 
 /** What a standby reads: no primary, or one with these OBTenants. */
 export type Followed = 'nothing' | readonly Tenant[];

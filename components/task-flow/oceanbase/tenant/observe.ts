@@ -9,6 +9,7 @@ import { observeRoot, observeStandbyUser, type UserFacts } from './credentials.j
 import {
   findSuccessor,
   findSuccessorOfStandby,
+  isFenceLifted,
   listOtherCopies,
   nextOriginOf,
   type Followed,
@@ -28,6 +29,8 @@ export interface TenantFacts {
   outage?: string;
   /** The OBTenant that a failover has made the primary in this one's place. */
   successor?: string;
+  fencedBy?: string;
+  isFenceLifted: boolean;
   /** The OBTenants that the log source refers to. Read only after a change of roles. */
   follows: string[];
   root: UserFacts;
@@ -68,8 +71,13 @@ export async function observe(
   const origin = nextOriginOf({ ...object, status: { ...object.status, ...role } }, all);
   const seen = { ...object, status: { ...object.status, ...role, origin } };
   const followed = await readFollowed(c, { object: seen, db, row }, all);
+  // The status has the successor before the fence is set, and keeps it until the tenant has another role or a source.
+  const keptFence = (followed === 'nothing' && object.status?.fencedBy) || undefined;
   const successor =
-    followed === undefined ? findSuccessor(seen, all) : findSuccessorOfStandby(seen, followed, all);
+    followed === undefined || keptFence !== undefined
+      ? findSuccessor(seen, all)
+      : findSuccessorOfStandby(seen, followed, all);
+  const fencedBy = row.role === 'PRIMARY' ? successor : keptFence;
   const canLogIn = outage === undefined && !CREATING.includes(c.status);
   const users = canLogIn ? await observeUsers(c, { object: seen, db, row }, all) : undefined;
   const locality = normalizeLocality(row.locality);
@@ -83,6 +91,8 @@ export async function observe(
       ...(users ?? { root: { secret: rootSecretOf(object) }, standbyUser: { secret: undefined } }),
       lag: describeLag(row, Date.now()),
       successor,
+      fencedBy,
+      isFenceLifted: keptFence !== undefined && isFenceLifted(seen, all),
       follows: typeof followed === 'object' ? followed.map(({ metadata }) => metadata.name) : [],
       replay: compareReplay(c.spec, row),
       isReplayRequested: REPLAY_FIELDS.some(c.isRequested),
@@ -92,6 +102,7 @@ export async function observe(
       ...role,
       origin,
       supersededBy: successor ?? '',
+      fencedBy: fencedBy ?? '',
       tenantRecordInfo: {
         tenantID: row.id,
         primaryZone: row.primaryZone,
