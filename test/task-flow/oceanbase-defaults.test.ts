@@ -2,11 +2,13 @@
 import { PersistentVolumeClaim, type Kind } from 'drover/operator';
 import { describe, test } from 'vitest';
 import { LABELS } from '../../api/core/group.js';
+import { OBTenantBackupPolicy } from '../../components/task-flow/oceanbase/kinds/backup.js';
 import { OBCluster } from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { oceanbaseOperator } from '../../local/operator.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';
+import { createBackupPolicy, restoredTenantSpec } from '../../scripts/task-flow/oceanbase-backups.js';
 import {
   createCluster,
   createTenantPair,
@@ -185,5 +187,39 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     await space.ready(OBTenant, 'tp');
     expect(await acceptsWrite(space, 'east', 'tp', 'a')).toBe(true);
     expect(space.trace(OBTenant, 'tp')).not.toContain('fencing');
+  });
+
+  test('[F8.7] a failover finds a live primary behind an archive, unless the standby is a copy of an earlier state', async ({
+    expect,
+  }) => {
+    const space = await openSites();
+    await addTenant(space, 'books', tenantSpec('books', 'east'));
+    await createBackupPolicy(space, 'books');
+    await space.ready(OBTenantBackupPolicy, 'books');
+    const addStandby = (name: string, replayEnabled: boolean) =>
+      addTenant(space, name, {
+        ...restoredTenantSpec(name, 'books', { restore: { replayEnabled } }),
+        tenantRole: 'STANDBY',
+      });
+    const failOver = (name: string, standbyTenant: string) =>
+      operate(space, name, { type: 'FAILOVER', failover: { standbyTenant } });
+    await Promise.all([addStandby('replica', true), addStandby('past', false)]);
+    expect([await failOver('early', 'replica'), await failOver('clone', 'past')]).toEqual([
+      'FAILED',
+      'SUCCESSFUL',
+    ]);
+    expect(await space.waitForReason(OBTenantOperation, 'early', 'PrimaryAlive')).toContain('tenant books');
+    const readWriters = (row: string) =>
+      Promise.all([
+        acceptsWrite(space, 'east', 'books', row),
+        acceptsWrite(space, 'west', 'replica', `${row}2`),
+      ]);
+    expect(await readWriters('a')).toEqual([true, false]);
+
+    const dead = await injectDatabaseFault(space, { mode: 'dead', cluster: 'east' });
+    expect(await failOver('late', 'replica')).toBe('SUCCESSFUL');
+    await dead.clear();
+    expect(await space.waitForReason(OBTenant, 'books', 'Superseded')).toContain('"replica"');
+    expect(await readWriters('b')).toEqual([false, true]);
   });
 });

@@ -2,8 +2,10 @@
 import { failed, getLockHolder } from 'drover/operator';
 import type { ReadContext, TaskError } from 'drover/operator';
 import { connectToCluster } from '../database/session.js';
+import type { TenantRow } from '../database/views/tenant.js';
 import { ignoreFailures } from '../failures.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
+import { findArchiveWriter } from '../tenant/archive-writer.js';
 import { findSuccessor, listOtherCopies } from '../tenant/lineage.js';
 import { describeOutage } from '../tenant/serving.js';
 import { findSourceClusters } from '../tenant/log-source.js';
@@ -27,18 +29,27 @@ const primaryAlive = (tenant: string, cluster: string): TaskError =>
 const isServingPrimary = async (tenant: Omit<FoundTenant, 'object'>): Promise<boolean> =>
   tenant.row.role === 'PRIMARY' && !tenant.row.isInRecycleBin && (await describeOutage(tenant)) === undefined;
 
+async function checkCluster(
+  c: ReadContext,
+  cluster: string,
+  isSource: (row: TenantRow) => boolean,
+): Promise<void> {
+  const db = await ignoreFailures(NOT_SERVING, connectToCluster(c, cluster));
+  const row = (db && (await ignoreFailures(NOT_SERVING, db.read('tenants'))))?.find(isSource);
+  if (db && row && (await isServingPrimary({ db, row }))) throw primaryAlive(row.name, cluster);
+}
+
 /** Checks the source that the database reports, which need not have an OBTenant. */
 async function checkLogSource(c: ReadContext, { db, row }: FoundTenant): Promise<void> {
   const source = await db.read('log source', row.id);
   if (source === undefined) return;
-  const checkCluster = async (cluster: string): Promise<void> => {
-    const other = await ignoreFailures(NOT_SERVING, connectToCluster(c, cluster));
-    const tenants = (other && (await ignoreFailures(NOT_SERVING, other.read('tenants')))) ?? [];
-    const found = tenants.find(({ id }) => id === source.tenantId);
-    if (other && found && (await isServingPrimary({ db: other, row: found })))
-      throw primaryAlive(source.tenant, cluster);
-  };
-  await Promise.all((await findSourceClusters(c, source)).map(checkCluster));
+  const clusters = await findSourceClusters(c, source);
+  await Promise.all(clusters.map((cluster) => checkCluster(c, cluster, ({ id }) => id === source.tenantId)));
+}
+
+async function checkArchiveWriter(c: ReadContext, standby: FoundTenant): Promise<void> {
+  const writer = await findArchiveWriter(c, standby);
+  if (writer !== undefined) await checkCluster(c, writer.cluster, ({ name }) => name === writer.tenant);
 }
 
 /** Checks every other copy of the same tenant, because another standby may have become the primary. */
@@ -81,5 +92,5 @@ export async function checkPrimaryIsDown(
   standby: FoundTenant,
 ): Promise<void> {
   if (c.spec.force === true || standby.row.role === 'PRIMARY') return;
-  await Promise.all([checkLogSource(c, standby), checkCopies(c, standby)]);
+  await Promise.all([checkLogSource(c, standby), checkArchiveWriter(c, standby), checkCopies(c, standby)]);
 }

@@ -4,6 +4,7 @@ import { OBTenant } from '../kinds/tenant.js';
 import { normalizeLocality, parseLocality } from './locality.js';
 import { describeLag, findSourceClusters } from './log-source.js';
 import { hasHadRow, lookUpTenant, rejectForeignRow, rootSecretOf, type FoundTenant } from './lookup.js';
+import { findArchiveWriter } from './archive-writer.js';
 import { listPoolsOf } from './pools.js';
 import { observeRoot, observeStandbyUser, type UserFacts } from './credentials.js';
 import {
@@ -68,7 +69,10 @@ export async function observe(
     tenantRole: row.role,
     roleChangedAt: row.roleChangedAt > 0 ? new Date(row.roleChangedAt).toISOString() : '',
   };
-  const origin = nextOriginOf({ ...object, status: { ...object.status, ...role } }, all);
+  const isAlone = listOtherCopies(object, all).length === 0;
+  const writer = isAlone ? await findArchiveWriter(c, { object, db, row }) : undefined;
+  const origin =
+    writer?.object?.status?.origin ?? nextOriginOf({ ...object, status: { ...object.status, ...role } }, all);
   const seen = { ...object, status: { ...object.status, ...role, origin } };
   const followed = await readFollowed(c, { object: seen, db, row }, all);
   // The status has the successor before the fence is set, and keeps it until the tenant has another role or a source.
