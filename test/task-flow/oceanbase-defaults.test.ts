@@ -1,5 +1,5 @@
 /** With default settings, no data is lost, and no two tenants take the same writes. The results are read by SQL. */
-import { PersistentVolumeClaim, type Kind } from 'drover/operator';
+import { PersistentVolumeClaim, Secret, type Kind } from 'drover/operator';
 import { describe, test } from 'vitest';
 import { LABELS } from '../../api/core/group.js';
 import { OBTenantBackupPolicy } from '../../components/task-flow/oceanbase/kinds/backup.js';
@@ -25,7 +25,7 @@ import {
   SHORT_WAITS,
   useOperatorTestEnvironment,
 } from './support/environment.js';
-import { acceptsWrite, listTenantNames, readTenantColumn, runSql } from './support/sql.js';
+import { acceptsLogin, acceptsWrite, listTenantNames, readTenantColumn, runSql } from './support/sql.js';
 
 const environment = useOperatorTestEnvironment(oceanbase, await oceanbaseOperator(SHORT_WAITS));
 
@@ -221,5 +221,29 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     await dead.clear();
     expect(await space.waitForReason(OBTenant, 'books', 'Superseded')).toContain('"replica"');
     expect(await readWriters('b')).toEqual([false, true]);
+  });
+
+  test('[F7.27] root gets a generated password, which a standby finds, and an empty one is reported', async ({
+    expect,
+  }) => {
+    const space = await openSites(['db']);
+    await addTenant(space, 'bare', tenantSpec('bare', 'db', { credentials: undefined }));
+    const source = { credentials: undefined, tenantRole: 'STANDBY', source: { tenant: 'bare' } };
+    const { status } = await addTenant(space, 'copy', tenantSpec('copy', 'db', source));
+    expect(status?.credentials?.root).toBe('bare-root');
+    const password = atob((await space.get(Secret, 'bare-root'))?.data?.password ?? '');
+    const logins = () =>
+      Promise.all(['', password].map((one) => acceptsLogin(space, 'db', 'root@bare', one)));
+    expect(await logins()).toEqual([false, true]);
+
+    // As an earlier release left it.
+    await runSql(space, 'db', "ALTER USER root IDENTIFIED BY ''", { user: 'root@bare', password });
+    await space.remove(Secret, 'bare-root');
+    await space.patch(OBTenant, 'bare', { spec: { forceDelete: true } });
+    expect(await space.waitForReason(OBTenant, 'bare', 'PasswordNotSet')).toContain('spec.credentials.root');
+    expect(await logins()).toEqual([true, false]);
+    await space.patch(OBTenant, 'bare', { spec: { credentials: { root: 'root' } } });
+    await space.ready(OBTenant, 'bare');
+    expect(await logins()).toEqual([false, false]);
   });
 });

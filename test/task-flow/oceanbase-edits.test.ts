@@ -175,7 +175,7 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     await withoutIgnoredEdits(space, OBCluster, 'db');
   });
 
-  test('[F7.27] credentials that are added later are applied, and a later password is reported', async ({
+  test('[F7.27] credentials that are added later are applied, and a later password needs an operation', async ({
     expect,
   }) => {
     const space = await openSites(['db']);
@@ -184,7 +184,7 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     expect(await space.waitForReason(OBTenant, 'shop', 'SecretNotFound')).toContain(
       'spec.credentials.root is "later"',
     );
-    expect((await space.get(OBTenant, 'shop'))?.status?.credentials?.root).toBeUndefined();
+    expect((await space.get(OBTenant, 'shop'))?.status?.credentials?.root).toBe('shop-root');
     await space.create(Secret, 'later', { stringData: { password: 'first' } });
     expect((await space.ready(OBTenant, 'shop')).status?.credentials).toEqual({
       root: 'later',
@@ -199,8 +199,15 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
         ].map(([user, password = '']) => acceptsLogin(space, 'db', `${user}@shop`, password)),
       );
     expect(await logins()).toEqual([false, true, true]);
-    await space.patch(OBTenant, 'shop', { spec: { credentials: { root: 'root' } } });
-    expect(await space.waitForReason(OBTenant, 'shop', 'EditIgnored')).toContain('CHANGE_PASSWORD');
+    const renamed = { spec: { credentials: { root: 'root' } } };
+    await kubectlSays(
+      space,
+      /first request .* CHANGE_PASSWORD/,
+      'patch',
+      'obtenant/shop',
+      '--type=merge',
+      `-p=${JSON.stringify(renamed)}`,
+    );
     await space.patch(Secret, 'later', { stringData: { password: 'wrong' } });
     expect(await space.waitForReason(OBTenant, 'shop', 'AccessDenied')).toContain('Secret "later"');
     expect(await logins()).toEqual([false, true, true]);
@@ -210,6 +217,8 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
       type: 'CHANGE_PASSWORD',
       changePwd: { tenant: 'shop', secretRef: 'root' },
     });
+    await space.patch(OBTenant, 'shop', renamed);
+    await space.ready(OBTenant, 'shop');
     await withoutIgnoredEdits(space, OBTenant, 'shop');
     expect(await acceptsLogin(space, 'db', 'root@shop', PASSWORD)).toBe(true);
   });

@@ -19,11 +19,12 @@ export const findMismatch = (what: string, actual: unknown, expected: unknown): 
 /**
  * @param expected.effects how many times each statement must have taken effect
  * @param expected.servers how many OBServers must have been created in total
+ * @param expected.repeats statements of `effects` that differ only in a password, which the log redacts
  * @returns the violations
  */
 export async function auditFlowEffects(
   testNamespace: OperatorTestNamespace,
-  expected: { effects: Record<string, number>; servers: number },
+  expected: { effects: Record<string, number>; servers: number; repeats?: string[] },
 ): Promise<string[]> {
   const { environment, namespace } = testNamespace;
   const effects = (await retrySimulatorCall(() => environment.simulator.log(namespace))).filter(
@@ -38,7 +39,10 @@ export async function auditFlowEffects(
       'repeated statements',
       // No read can tell a `late` statement from a lost one, so it is sent again (F8.4). Its effects are counted above.
       (await retrySimulatorCall(() => findRepeatedStatements(testNamespace))).filter(
-        (line) => !LATE_STATEMENTS.some((name) => name in expected.effects && line.includes(` ${name} `)),
+        (line) =>
+          ![...LATE_STATEMENTS, ...(expected.repeats ?? [])].some(
+            (name) => name in expected.effects && line.includes(` ${name} `),
+          ),
       ),
       [],
     ),

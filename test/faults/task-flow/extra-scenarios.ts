@@ -169,10 +169,11 @@ async function additions(testNamespace: OperatorTestNamespace): Promise<string[]
     spec: restoredTenantSpec('copy', 'shop', { isStandby: true, restore: { replayEnabled: false } }),
   });
   await change(testNamespace, OBTenant, 'copy', { source: { restore: { replayEnabled: true } } });
-  // Each cluster sets root's password and creates three users.
+  // Each cluster sets root's password and creates three users. The tenant's generated password is replaced.
   return auditFlowEffects(testNamespace, {
-    effects: { 'set password': 3, 'create user': 7, 'set log source': 1, 'recover standby': 1 },
+    effects: { 'set password': 4, 'create user': 7, 'set log source': 1, 'recover standby': 1 },
     servers: 2,
+    repeats: ['set password'],
   });
 }
 

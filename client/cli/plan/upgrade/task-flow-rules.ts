@@ -11,7 +11,7 @@ interface StoredFlowObject {
   kind: string;
   metadata: { name: string; namespace?: string; annotations?: Record<string, string> };
   spec?: { forceDelete?: boolean };
-  status?: { tenantRole?: string; supersededBy?: string };
+  status?: { tenantRole?: string; supersededBy?: string; credentials?: { root?: string } };
 }
 
 const annotationOf = ({ metadata }: StoredFlowObject, name: string): string | undefined =>
@@ -35,6 +35,11 @@ const RULES: readonly (Omit<AffectedObjects, 'objects'> & {
     id: 'fenced-primaries',
     step: `a superseded primary now becomes read-only; if it is still in use, first annotate the OBTenant in its status.supersededBy with ${GROUP}/independent=true`,
     affects: ({ status }) => status?.tenantRole === 'PRIMARY' && Boolean(status.supersededBy),
+  },
+  {
+    id: 'empty-root-password',
+    step: 'a primary whose root has an empty password is no longer Ready; give its clients a password, and name its Secret in spec.credentials.root',
+    affects: ({ status }) => status?.tenantRole === 'PRIMARY' && !status.credentials?.root,
   },
 ];
 

@@ -33,7 +33,9 @@ const replicaType = z
   .describe('The replica in the zone.');
 const credentials = z
   .object({
-    root: textField('Secret for root.').optional(),
+    root: textField(
+      'Secret for root. Default for a new primary: the generated Secret `NAME-root`.',
+    ).optional(),
     standbyRo: textField(
       'Secret for the user that standbys use to read the log. Default: generated for the first standby.',
     ).optional(),

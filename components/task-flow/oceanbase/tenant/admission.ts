@@ -78,6 +78,19 @@ export function validate(spec: Spec, { name, namespace = '' }: Resource['metadat
   ];
 }
 
+/** While a tenant is not Ready, another Secret may be the fix. */
+function isNewRootPassword(spec: Spec, old: Spec, status: ObjectOf<typeof OBTenant>['status']): boolean {
+  const [wanted, before, accepted] = [spec, old, status].map((one) => one?.credentials?.root);
+  const isReady = status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
+  return (
+    isReady &&
+    status?.tenantRole === 'PRIMARY' &&
+    Boolean(wanted && before) &&
+    wanted !== before &&
+    wanted !== accepted
+  );
+}
+
 export function validateChange(
   spec: Spec,
   old: Spec,
@@ -85,6 +98,11 @@ export function validateChange(
 ): Violation[] {
   const { charset, locality = '' } = status?.tenantRecordInfo ?? {};
   return [
+    ...violationUnless(
+      !isNewRootPassword(spec, old, status),
+      'spec.credentials.root',
+      `is "${spec.credentials?.root}", but an edit does not change a password; first request an OBTenantOperation of the type CHANGE_PASSWORD with that secretRef`,
+    ),
     ...violationUnless(
       !endsWithTwoToOne(locality, desiredPlacement(spec).locality),
       'spec.pools',

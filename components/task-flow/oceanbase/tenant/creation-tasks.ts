@@ -7,6 +7,7 @@ import { canLogIn, ensurePassword, ensureUser } from '../database/users.js';
 import { ignoreFailures, isDefiniteFailure, waitOnFailure } from '../failures.js';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
+import { ensureGeneratedSecret } from './credentials.js';
 import { creationStatusOf, desiredPlacement, isNamedAfter, sourceTenantName } from './desired.js';
 import { buildLogSourceLogin, STANDBY_USER } from './log-source.js';
 import { findTenant, lookUpTenant } from './lookup.js';
@@ -136,7 +137,9 @@ export const createUsers = task('create user with credential secrets', {
   deadline: '24h',
   run: waitOnFailure(async (c: Context) => {
     const { db, row } = await findTenant(c, c.name);
-    const { root: secret, standbyRo } = c.spec.credentials ?? {};
+    const { root: given, standbyRo } = c.spec.credentials ?? {};
+    // The clients of a restored tenant have the password of its backup.
+    const secret = given || (c.status === 'creating' ? await ensureGeneratedSecret(c, 'root') : undefined);
     const isPrimary = row.role === 'PRIMARY';
     // A standby is read-only. Its Secret is verified now rather than in a failover, unless its primary has one.
     if (!(secret || standbyRo) || (!isPrimary && sourceTenantName(c.spec))) return;

@@ -1,6 +1,7 @@
 /** Compares the users of a tenant with its spec (F7.27). */
+import { randomBytes } from 'node:crypto';
 import { pending, Secret } from 'drover/operator';
-import type { ObjectOf, Pending, ReadContext } from 'drover/operator';
+import type { Attempt, ObjectOf, Pending, ReadContext, Resource } from 'drover/operator';
 import { checkPasswords, RECHECK_MINUTES, type PasswordCheck } from '../database/password-checks.js';
 import type { OBTenant } from '../kinds/tenant.js';
 import { getOceanbaseAnnotation } from '../relations.js';
@@ -21,7 +22,20 @@ export interface UserFacts {
   problem?: Pending | undefined;
 }
 
-export const generatedStandbySecretOf = ({ metadata }: Tenant): string => `${metadata.name}-standbyro`;
+export const generatedSecretOf = ({ metadata }: Resource, user: 'root' | typeof STANDBY_USER): string =>
+  `${metadata.name}-${user}`;
+
+/** The Secret outlives the tenant, because its copies and backups have the same password. */
+export async function ensureGeneratedSecret(c: Attempt, user: 'root' | typeof STANDBY_USER): Promise<string> {
+  const name = generatedSecretOf(c.object, user);
+  if ((await c.get(Secret, name)) === undefined)
+    await c.ensure(
+      Secret,
+      { metadata: { name }, stringData: { password: randomBytes(18).toString('base64url') } },
+      { outlives: true },
+    );
+  return name;
+}
 
 const present = (...names: (string | undefined)[]): string[] => names.flatMap((name) => name || []);
 
@@ -50,13 +64,13 @@ export async function observeRoot(
 ): Promise<UserFacts> {
   const current = rootSecretOf(c.object);
   const wanted = c.spec.credentials?.root || undefined;
+  const generated = generatedSecretOf(c.object, 'root');
   const preferred = present(
     getOceanbaseAnnotation(c.object, 'root-secret'),
     wanted,
     ...copies.map(rootSecretOf),
+    generated,
   );
-  // Without any Secret, the password is not the operator's to know.
-  if (current === undefined && preferred.length === 0) return { secret: undefined, matches: true };
   const check = await checkPasswords(c, { db, user: 'root', tenant: row.name }, [
     current,
     ...preferred,
@@ -67,13 +81,27 @@ export async function observeRoot(
     const missing = isWrong && check.kind === 'noSecret' ? await findMissingSecret(c, 'root') : undefined;
     return {
       secret: current,
+      matches: wanted === undefined || undefined,
       problem: isWrong ? (missing ?? denied(`root@${row.name}`, current ?? wanted)) : undefined,
     };
   }
   const secret = [...preferred, current].find((name) => check.secrets.includes(name));
-  if (wanted === undefined || check.secrets.includes(wanted)) return { secret, matches: true };
-  if (row.role !== 'PRIMARY') return { secret };
-  return check.secrets.includes(undefined) ? observeEmptyRoot(c) : { secret };
+  const isOpen = row.role === 'PRIMARY' && check.secrets.includes(undefined);
+  if (wanted === undefined || check.secrets.includes(wanted))
+    return { secret, matches: true, problem: isOpen ? describeOpenRoot(wanted) : undefined };
+  if (isOpen) return observeEmptyRoot(c);
+  // A generated password stands in for a first one, so a Secret that the user adds replaces it.
+  if (row.role !== 'PRIMARY' || secret !== generated || !c.isRequested('spec.credentials.root'))
+    return { secret };
+  const missing = await findMissingSecret(c, 'root');
+  return { secret, matches: true, isDue: missing === undefined, problem: missing };
+}
+
+function describeOpenRoot(secret: string | undefined): Pending {
+  const fix = secret
+    ? `Secret "${secret}" has an empty one too, so request CHANGE_PASSWORD with another Secret`
+    : 'give its clients a password, and name the Secret with it in spec.credentials.root';
+  return pending(`root has an empty password, so anyone can log in; ${fix}`, { reason: 'PasswordNotSet' });
 }
 
 /** The spec names a Secret, but root has no password. */
@@ -108,7 +136,7 @@ export async function observeStandbyUser(
     const missing = await findMissingSecret(c, 'standbyRo');
     return { secret: undefined, matches: true, isDue: missing === undefined, problem: missing };
   }
-  const result = await check(present(current, wanted, generatedStandbySecretOf(object), ...others));
+  const result = await check(present(current, wanted, generatedSecretOf(object, STANDBY_USER), ...others));
   if (result.kind === 'accepted') {
     const matches = wanted === undefined || result.secrets.includes(wanted) || undefined;
     return { secret: matches && wanted ? wanted : result.secrets[0], matches };
