@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import type { ObjectAddress } from '../api/core/console-path.js';
 import { API_VERSION } from '../api/core/group.js';
-import { Pod } from '../api/task-flow/built-in.js';
+import { PersistentVolumeClaim, Pod } from '../api/task-flow/built-in.js';
 import { resourceType } from '../api/task-flow/kind.js';
 import { readObjects } from '../local/apply.js';
 import { buildNodeCommand } from '../local/processes/node-program.js';
@@ -119,8 +119,11 @@ async function runSteps(demo: Demo): Promise<void> {
     await testNamespace.patch(OBCluster, 'east', { spec: { topology: topologyOf(1, 1, 1, 1) } });
     await testNamespace.ready(OBCluster, 'east');
   });
-  await runStepWithCrash(demo, '4. Lose the Pod of a server', 'add server', async () => {
-    const name = (await testNamespace.list(OBServer))[0]?.metadata.name ?? '';
+  await runStepWithCrash(demo, '4. Lose a server with its volumes', 'add server', async () => {
+    const name =
+      (await testNamespace.list(OBServer)).find(({ spec }) => spec.zone === 'zone2')?.metadata.name ?? '';
+    for (const part of ['data-file', 'data-log', 'log'])
+      await testNamespace.remove(PersistentVolumeClaim, `${name}-${part}`);
     await testNamespace.remove(Pod, name);
     await testNamespace.gone(OBServer, name);
   });

@@ -43,10 +43,11 @@ export const tenantSpec = (name: string, obcluster: string, more: object = {}): 
   ...more,
 });
 
+/** The mode `normal` needs no Service addresses, of which a test environment has few. `''` omits the annotation. */
 export async function createCluster(
   testNamespace: OperatorTestNamespace,
   name: string,
-  { replicas = [1], mode = '' } = {},
+  { replicas = [1], mode = 'normal' } = {},
 ): Promise<void> {
   await testNamespace.create(Secret, 'root', { stringData: { password: PASSWORD } });
   await testNamespace.create(OBCluster, name, {

@@ -1,9 +1,10 @@
 /** With default settings, no data is lost, and no two tenants take the same writes. The results are read by SQL. */
-import { PersistentVolumeClaim, Secret, type Kind } from 'drover/operator';
+import { PersistentVolumeClaim, Pod, Secret, type Kind } from 'drover/operator';
 import { describe, test } from 'vitest';
 import { LABELS } from '../../api/core/group.js';
+import { PodDisruptionBudget } from '../../components/task-flow/oceanbase/cluster/disruption-budget.js';
 import { OBTenantBackupPolicy } from '../../components/task-flow/oceanbase/kinds/backup.js';
-import { OBCluster } from '../../components/task-flow/oceanbase/kinds/cluster.js';
+import { OBCluster, OBServer } from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { oceanbaseOperator } from '../../local/operator.js';
@@ -16,6 +17,7 @@ import {
   injectDatabaseFault,
   poolsOf,
   tenantSpec,
+  topologyOf,
   waitForOperation,
 } from '../../scripts/task-flow/oceanbase.js';
 import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
@@ -245,5 +247,48 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     await space.patch(OBTenant, 'bare', { spec: { credentials: { root: 'root' } } });
     await space.ready(OBTenant, 'bare');
     expect(await logins()).toEqual([false, false]);
+  });
+
+  test('[F7.31] the Pod of a new cluster returns with its volumes, and its budget follows its size', async ({
+    expect,
+  }) => {
+    const space = await openSites([]);
+    await createCluster(space, 'db', { mode: '' });
+    await addTenant(space, 'solo', tenantSpec('solo', 'db'));
+    const listClaims = async () =>
+      (await space.list(PersistentVolumeClaim)).map(({ metadata }) => metadata.uid);
+    const claims = await listClaims();
+    const name = (await space.list(OBServer))[0]?.metadata.name ?? '';
+    await space.remove(Pod, name);
+    await eventually(
+      'the recovery',
+      () => space.trace(OBServer, name).slice(-2).join() === 'recover observer,running',
+    );
+    expect([await acceptsWrite(space, 'db', 'solo', 'a'), await listClaims()]).toEqual([true, claims]);
+    for (const replicas of [2, 1]) {
+      await space.patch(OBCluster, 'db', { spec: { topology: topologyOf(replicas) } });
+      expect((await space.ready(OBCluster, 'db')).status?.edits?.ignored).toBeUndefined();
+      expect(await space.list(PodDisruptionBudget)).toMatchObject([{ spec: { minAvailable: replicas - 1 } }]);
+    }
+  });
+
+  test('[F7.5] without Services, a lost server keeps the claims of an only replica until it has consent', async ({
+    expect,
+  }) => {
+    const space = await openSites([]);
+    await createCluster(space, 'db', { replicas: [1, 1, 1] });
+    await addTenant(space, 'shop', tenantSpec('shop', 'db'));
+    const [only = '', spare = ''] = (await space.list(OBServer)).map(({ metadata }) => metadata.name);
+    const countClaims = async (server: string) =>
+      (await space.list(PersistentVolumeClaim)).filter(
+        ({ metadata }) => metadata.name.startsWith(server) && !metadata.deletionTimestamp,
+      ).length;
+    for (const name of [only, spare]) await space.remove(Pod, name);
+    expect(await space.waitForReason(OBServer, only, 'OnlyReplica')).toContain('tenant shop');
+    await space.gone(OBServer, spare);
+    expect([await countClaims(only), await countClaims(spare)]).toEqual([3, 0]);
+    await space.annotate(OBServer, only, 'ignore-deletion', 'false');
+    await space.gone(OBServer, only);
+    expect(await countClaims(only)).toBe(0);
   });
 });

@@ -155,11 +155,12 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
   test('[F1.11] an edit that counts only at creation gets a warning and a condition, until it is reverted', async ({
     expect,
   }) => {
-    const space = await openSites(['db'], { mode: '' });
+    const space = await openSites(['db'], { mode: 'normal' });
     await kubectlSays(
       space,
       /Warning: metadata.annotations.mode: counts only at creation/,
       'annotate',
+      '--overwrite',
       'obcluster/db',
       `${OBCluster.group}/mode=service`,
     );

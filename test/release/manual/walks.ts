@@ -190,7 +190,7 @@ drover cancel second`,
       { ...UP, shows: [/Succeeded/, /switchover to primary +done/] },
       {
         begins: 'drover kubectl annotate obcluster east',
-        shows: [/mode: counts only at creation, so this edit has no effect/],
+        shows: [/single-pvc: counts only at creation, so this edit has no effect/],
       },
       { begins: 'drover flow protect', shows: [/shop-east/] },
     ],

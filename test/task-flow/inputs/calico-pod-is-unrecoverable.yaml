@@ -5,7 +5,9 @@ stringData: { password: only-a-test }
 ---
 apiVersion: oceanbase.oceanbase.com/v1alpha1
 kind: OBCluster
-metadata: { name: one }
+metadata:
+  name: one
+  annotations: { oceanbase.oceanbase.com/mode: normal }
 spec:
   clusterName: one
   clusterId: 1

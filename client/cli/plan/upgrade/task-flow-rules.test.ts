@@ -7,6 +7,7 @@ it.each([
   ['OBTenant', {}, primary, ['protected-primaries']],
   ['OBTenant', { 'ignore-deletion': 'false' }, primary, []],
   ['OBTenant', {}, { tenantRole: 'STANDBY' }, []],
+  ['OBCluster', {}, {}, ['cluster-defaults']],
   ['OBTenant', {}, { tenantRole: 'PRIMARY' }, ['protected-primaries', 'empty-root-password']],
   ['OBTenant', {}, { ...primary, supersededBy: 'copy' }, ['protected-primaries', 'fenced-primaries']],
 ])('%s with %j and the status %j is affected by %j', (kind, given, status, ids) => {

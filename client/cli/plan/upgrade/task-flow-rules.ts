@@ -5,7 +5,7 @@ import { listAll } from '../../core/list-all.js';
 import type { AffectedObjects } from './new-rules.js';
 
 const GROUP = 'oceanbase.oceanbase.com';
-const KINDS = ['OBTenant'];
+const KINDS = ['OBCluster', 'OBTenant'];
 
 interface StoredFlowObject {
   kind: string;
@@ -40,6 +40,11 @@ const RULES: readonly (Omit<AffectedObjects, 'objects'> & {
     id: 'empty-root-password',
     step: 'a primary whose root has an empty password is no longer Ready; give its clients a password, and name its Secret in spec.credentials.root',
     affects: ({ status }) => status?.tenantRole === 'PRIMARY' && !status.credentials?.root,
+  },
+  {
+    id: 'cluster-defaults',
+    step: 'only new clusters get a PodDisruptionBudget, and the mode service by default; to add the budget, run "drover flow reset obcluster/NAME --to bootstrapped" after the upgrade, and to change the mode, switch over to a new cluster',
+    affects: ({ kind }) => kind === 'OBCluster',
   },
 ];
 

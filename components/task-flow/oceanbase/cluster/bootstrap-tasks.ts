@@ -29,10 +29,10 @@ import { OBCluster, OBServer, OBZone } from '../kinds/cluster.js';
 import { PORTS } from '../server/containers.js';
 import { claimSpec } from '../server/manifests.js';
 import { userSecretsOf } from './defaults.js';
+import { findVersionGap } from './mode.js';
 
 const { task, wait } = builders(OBCluster);
 const USERS = ['operator', 'monitor', 'proxyro'] as const;
-const MIN_VERSIONS: Record<string, string> = { standalone: '4.2.0.0', service: '4.2.1.4' };
 
 interface Check {
   command: string[];
@@ -119,17 +119,11 @@ export const checkEnvironment = task('check environment', {
 export const checkMode = wait('check cluster mode', {
   until({ object, spec }) {
     const mode = getOceanbaseAnnotation(object, 'mode') ?? '';
-    const needed = MIN_VERSIONS[mode];
-    const version = /:(\d+(?:\.\d+){3})/.exec(spec.observer.image)?.[1];
-    if (
-      needed === undefined ||
-      version === undefined ||
-      version.localeCompare(needed, 'en', { numeric: true }) >= 0
-    )
-      return true;
+    const gap = findVersionGap(spec.observer.image, mode);
+    if (gap === undefined) return true;
     throw failed(
       'VersionTooOld',
-      `spec.observer.image has version ${version}; mode ${mode} needs ${needed} or later`,
+      `spec.observer.image has version ${gap.version}; mode ${mode} needs ${gap.needed} or later`,
     );
   },
 });

@@ -13,6 +13,7 @@ import { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
 import { validate, validateChange, warn } from './admission.js';
 import * as b from './bootstrap-tasks.js';
 import { applyClusterDefaults } from './defaults.js';
+import { createBudget, PodDisruptionBudget, resizeBudget } from './disruption-budget.js';
 import { edits } from './edits.js';
 import { observe } from './observe.js';
 import { refuseLossOfTenants } from '../protection.js';
@@ -28,7 +29,7 @@ export const cluster = defineResource(OBCluster, {
   idle: ['running'],
   terminal: ['failed'],
   owns: [OBZone, OBParameter, Job],
-  writes: [Secret, Service, PersistentVolumeClaim],
+  writes: [Secret, Service, PersistentVolumeClaim, PodDisruptionBudget],
   reads: [Pod],
   lane: ({ metadata }) => metadata.name,
   maxRetry: MAX_RETRY,
@@ -71,21 +72,36 @@ export const cluster = defineResource(OBCluster, {
     }),
     flow('maintain obcluster after bootstrap', {
       on: 'bootstrapped',
-      tasks: [t.waitZonesRunning, b.createUsers, t.maintainParameters, b.createService, annotate, optimize],
+      tasks: [
+        t.waitZonesRunning,
+        b.createUsers,
+        t.maintainParameters,
+        b.createService,
+        createBudget,
+        annotate,
+        optimize,
+      ],
     }),
     flow('add obzone', {
       on: 'add obzone',
       plan: () => ({ delete: [] }),
-      tasks: [createNamespace, t.createZones, t.waitZonesRunning, t.modifySysReplicas, annotate],
+      tasks: [
+        createNamespace,
+        resizeBudget,
+        t.createZones,
+        t.waitZonesRunning,
+        t.modifySysReplicas,
+        annotate,
+      ],
     }),
     flow('delete obzone', {
       on: 'delete obzone',
       plan: t.planDeletion,
-      tasks: [t.modifySysReplicas, t.deleteZones, t.waitZonesDeleted],
+      tasks: [t.modifySysReplicas, t.deleteZones, t.waitZonesDeleted, resizeBudget],
     }),
     flow('modify obzone replica', {
       on: 'modify obzone replica',
-      tasks: [t.modifyReplicas, t.waitTopologyMatch, t.waitZonesRunning],
+      tasks: [resizeBudget, t.modifyReplicas, t.waitTopologyMatch, t.waitZonesRunning, resizeBudget],
     }),
     flow('rolling update observers', {
       on: 'rolling update observers',

@@ -1,5 +1,5 @@
 import { pending, TaskError } from 'drover/operator';
-import type { ObjectOf, Pending, ReadContext, ShownOf } from 'drover/operator';
+import type { ObjectOf, Pending, ReadContext, Resource, ShownOf } from 'drover/operator';
 import { checkPasswords } from '../database/password-checks.js';
 import { connectToCluster } from '../database/session.js';
 import { OBParameter, OBZone, type OBCluster } from '../kinds/cluster.js';
@@ -14,6 +14,7 @@ import {
 import { userSecretsOf } from './defaults.js';
 import { parameterDifferences, zoneDifferences } from './differences.js';
 import type { EditFacts } from './edits.js';
+import { buildZoneAnnotations } from './mode.js';
 import { findHeldScaleIn } from './tasks.js';
 
 type Context = ReadContext<typeof OBCluster>;
@@ -65,12 +66,13 @@ export async function observe(
   };
 }
 
-const listOtherAnnotations = ({ object }: Context, zones: readonly ObjectOf<typeof OBZone>[]): string[] =>
-  INHERITED.filter((name) =>
-    zones.some(
-      (zone) => (getOceanbaseAnnotation(zone, name) ?? '') !== (getOceanbaseAnnotation(object, name) ?? ''),
-    ),
-  );
+function listOtherAnnotations(c: Context, zones: readonly ObjectOf<typeof OBZone>[]): string[] {
+  const wanted = { metadata: { name: c.name, annotations: buildZoneAnnotations(c, zones) } };
+  // Zones that an earlier release created in the mode `normal` have no annotation.
+  const read = (object: Resource, name: (typeof INHERITED)[number]): string =>
+    getOceanbaseAnnotation(object, name) || (name === 'mode' ? 'normal' : '');
+  return INHERITED.filter((name) => zones.some((zone) => read(zone, name) !== read(wanted, name)));
+}
 
 /** An outage is a fact and not an error, because it must not hold up the changes that need no database. */
 async function observeDatabase(c: Context): Promise<{ outage?: Pending; logins: EditFacts['logins'] }> {

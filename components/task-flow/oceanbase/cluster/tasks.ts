@@ -2,12 +2,13 @@
 import { builders, failed, goTo, isTerminating, pending, refOf } from 'drover/operator';
 import type { Attempt, GoTo, ObjectOf, ReadContext, Pending, Ref, Step } from 'drover/operator';
 import { connectToCluster, noneBeforeBootstrap } from '../database/session.js';
-import { allHaveStatus, FINALIZERS, inheritedAnnotations, listZonePools } from '../relations.js';
+import { allHaveStatus, FINALIZERS, listZonePools } from '../relations.js';
 import { OBCluster, OBParameter, OBServer, OBZone } from '../kinds/cluster.js';
 import { MOVES_DATA } from '../tenant/replicas.js';
 import { isOutdated } from '../zone/plans.js';
 import { parameterDifferences, zoneDifferences } from './differences.js';
 import type { ZoneDifferences, ZonePair } from './differences.js';
+import { buildZoneAnnotations } from './mode.js';
 import { placeSysReplicas } from './sys-replicas.js';
 
 type Zone = ObjectOf<typeof OBZone>;
@@ -97,13 +98,14 @@ async function waitForServers(c: Step<typeof OBCluster>): Promise<true | Pending
 
 export const createZones = task('create obzone', {
   async run(c) {
-    for (const spec of (await differences(c)).missing) {
+    const zones = await c.children(OBZone);
+    for (const spec of zoneDifferences(c.spec, zones).missing) {
       const name = `${spec.clusterName}-${spec.clusterId}-${spec.topology.zone}`;
       await c.ensure(OBZone, {
         metadata: {
           name,
           labels: { 'ref-obcluster': c.name },
-          annotations: inheritedAnnotations(c.object),
+          annotations: buildZoneAnnotations(c, zones),
           finalizers: [FINALIZERS.zone],
         },
         spec,

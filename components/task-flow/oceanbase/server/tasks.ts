@@ -24,6 +24,7 @@ import {
 } from '../relations.js';
 import { OBServer } from '../kinds/cluster.js';
 import { buildServerClaims, buildServerPod, buildServerService } from './manifests.js';
+import { findOnlyReplica } from './only-replica.js';
 import { hasWrongAddress, isAddressOverdue, isPinningDisabled, pinnedAddressOf } from './pinned-address.js';
 import { attachPodToService, findUnmatchedKeys, usesService } from './service.js';
 import { ignoreFailures } from '../failures.js';
@@ -211,9 +212,11 @@ async function rowToDelete(c: Step<typeof OBServer>) {
 
 export const deleteInCluster = task('delete observer in cluster', {
   async run(c) {
+    const held = await findOnlyReplica(c, (await locateServer(c)).pod !== undefined);
+    if (held !== undefined) return held;
     const row = await rowToDelete(c);
-    if (row !== undefined && row.status !== 'DELETING')
-      await (await connectToOwnCluster(c)).run(c, 'delete server', { address: row.address });
+    if (row === undefined || row.status === 'DELETING') return undefined;
+    return (await connectToOwnCluster(c)).run(c, 'delete server', { address: row.address });
   },
 });
 
