@@ -11,7 +11,8 @@ import { requireBoundedSize, truncateFlowMessage } from './errors.js';
 import { buildFlowOutline } from './outline.js';
 import type { FlowTiming } from './outline.js';
 import { unknownValueOutcome } from './starting-point.js';
-import { updateEditRecord } from '../../api/task-flow/edit-record.js';
+import { findUnreadyEdit, updateEditRecord } from '../../api/task-flow/edit-record.js';
+import { EDIT_IGNORED } from '../../api/task-flow/holds.js';
 
 type ObservedFields = FlowReply['shown'];
 
@@ -79,7 +80,13 @@ export async function decideNextStep(
   const shown = edits === undefined ? fields : { ...fields, edits };
   const choice = definition.select({ status, spec, facts: observed.facts });
   const stay = { next: 'idle', generation: object.metadata.generation ?? 1 } as const;
-  if (choice === status) return decided(stay, shown);
+  if (choice === status) {
+    const message = edits && findUnreadyEdit(definition, { ...object, spec }, edits);
+    return decided(
+      message === undefined ? stay : { ...stay, unready: { reason: EDIT_IGNORED, message } },
+      shown,
+    );
+  }
   if (typeof choice !== 'object' || choice === null) {
     const next = requireKnownStatus(definition, 'select', choice);
     return decided(

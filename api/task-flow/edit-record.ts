@@ -53,6 +53,19 @@ const adviceOf = ({ rule }: RuledField): string =>
 const describeIgnored = (field: RuledField): string =>
   `${field.path} is not in effect, because it counts only at creation; ${adviceOf(field)}`;
 
+/** Describes the first ignored edit whose rule has `clearsReady`. */
+export function findUnreadyEdit(
+  definition: Definition,
+  object: FlowObject,
+  { inEffect }: EditRecord,
+): string | undefined {
+  const field = listFixedFields(definition, object).find(
+    ({ path, rule, digest }) =>
+      rule.rule === 'atCreation' && rule.clearsReady === true && inEffect?.[path] !== digest,
+  );
+  return field && describeIgnored(field);
+}
+
 /** Reviews an update. Both objects have their defaults. */
 export function reviewEdits(
   definition: Definition,

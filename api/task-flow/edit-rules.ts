@@ -26,6 +26,8 @@ export interface CreationEdit<K extends Kind = Kind, Facts = unknown> {
    * identifies the item.
    */
   matches?: (now: { spec: SpecOf<K>; facts: Facts; item?: string }) => boolean | undefined;
+  /** For a field such as a credential, which users rely on being in effect: an ignored edit clears `Ready`. */
+  clearsReady?: boolean;
   /** Exempts an edit from the warning, because a flow applies it or it needs no work. */
   allows?: (spec: SpecOf<K>, old: SpecOf<K>) => boolean;
 }

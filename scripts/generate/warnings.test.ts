@@ -82,8 +82,8 @@ const HARMFUL: Record<string, string[]> = {
     'KlusterletSettingsStayBehind',
     'WorksStayBehind',
   ],
-  'Task flows': ['EditIgnored', 'Unsettled'],
-  OceanBase: ['ParameterRemoved', 'StandbyNotReplaying', 'TimestampWithoutOffset'],
+  'Task flows': ['Unsettled'],
+  OceanBase: ['StandbyNotReplaying', 'TimestampWithoutOffset'],
 };
 
 const CODES = Object.values(ALL_WARNINGS).flatMap((entries) => Object.keys(entries));

@@ -4,7 +4,7 @@ import { describe, test } from 'vitest';
 import { LABELS } from '../../api/core/group.js';
 import { PodDisruptionBudget } from '../../components/task-flow/oceanbase/cluster/disruption-budget.js';
 import { OBTenantBackupPolicy } from '../../components/task-flow/oceanbase/kinds/backup.js';
-import { OBCluster, OBServer } from '../../components/task-flow/oceanbase/kinds/cluster.js';
+import { OBCluster, OBParameter, OBServer } from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { oceanbaseOperator } from '../../local/operator.js';
@@ -290,5 +290,31 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     await space.annotate(OBServer, only, 'ignore-deletion', 'false');
     await space.gone(OBServer, only);
     expect(await countClaims(only)).toBe(0);
+  });
+
+  test('[F7.8] an ignored credential or parameter clears Ready, and a misspelled parameter can be removed', async ({
+    expect,
+  }) => {
+    const space = await openSites(['db'], { [LABELS.admission]: 'disabled' });
+    await addTenant(space, 'shop', tenantSpec('shop', 'db'));
+    await space.create(Secret, 'renewed', { stringData: { password: 'another' } });
+    await space.patch(OBTenant, 'shop', { spec: { credentials: { root: 'renewed' } } });
+    await space.until(OBTenant, 'shop', ({ status }) =>
+      Boolean(status?.conditions?.some(({ type, reason }) => type === 'Ready' && reason === 'EditIgnored')),
+    );
+    await operate(space, 'change', {
+      type: 'CHANGE_PASSWORD',
+      changePwd: { tenant: 'shop', secretRef: 'renewed' },
+    });
+    await space.ready(OBTenant, 'shop');
+    expect(await acceptsLogin(space, 'db', 'root@shop', 'another')).toBe(true);
+
+    const parameters = ['enable_sql_audit', 'nonsense'].map((name) => ({ name, value: 'false' }));
+    await space.patch(OBCluster, 'db', { spec: { parameters } });
+    await space.ready(OBParameter, 'db-1-enable-sql-audit');
+    await space.patch(OBCluster, 'db', { spec: { parameters: [] } });
+    expect(await space.waitForReason(OBCluster, 'db', 'UnsupportedChange')).toContain('enable_sql_audit');
+    await space.remove(OBParameter, 'db-1-enable-sql-audit');
+    await space.ready(OBCluster, 'db');
   });
 });

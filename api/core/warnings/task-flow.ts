@@ -2,9 +2,9 @@ import type { WarningEntries } from './entry.js';
 
 export const TASK_FLOW_WARNINGS = {
   EditIgnored: [
-    'WrongResult',
+    'Harmless',
     'An edit changes a field that counts only at creation.',
-    'The spec shows a value that is not in effect, such as a credential, and the object stays Ready.',
+    'The object keeps its value, and a condition names the field. For a credential, it is also not Ready.',
   ],
   ProtectionKept: [
     'Harmless',

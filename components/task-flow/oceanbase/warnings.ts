@@ -8,9 +8,9 @@ export const OCEANBASE_WARNINGS = {
     'Nothing happens until that object is created.',
   ],
   ParameterRemoved: [
-    'WrongResult',
+    'Harmless',
     'A parameter is removed from `spec.parameters`.',
-    'The database keeps its last value, which the spec no longer shows.',
+    'The database keeps its last value, and the cluster is not Ready until you list or accept it.',
   ],
   ClusterIdZero: [
     'Harmless',

@@ -89,6 +89,8 @@ async function expectIgnoredEditsReported(cli: Cli): Promise<void> {
   const changePwd = { tenant: 'open', secretRef: 'root' };
   await cli.apply(objectOf('OBTenantOperation', 'password', { type: 'CHANGE_PASSWORD', changePwd }));
   await cli.waitFor('.status.status', 'SUCCESSFUL', 'obtenantoperation/password');
+  // The Secret of standbyro was ignored too, which also clears Ready.
+  await cli.run('flow', 'reset', 'obtenant/open', '--to', 'maintaining standby user');
   await cli.waitFor('.status.conditions[0].status', 'True', 'obtenant/open');
 }
 

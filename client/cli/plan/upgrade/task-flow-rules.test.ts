@@ -7,6 +7,13 @@ it.each([
   ['OBTenant', {}, primary, ['protected-primaries']],
   ['OBTenant', { 'ignore-deletion': 'false' }, primary, []],
   ['OBTenant', {}, { tenantRole: 'STANDBY' }, []],
+  [
+    'OBTenant',
+    {},
+    { edits: { ignored: ['spec.credentials.root is not in effect'] } },
+    ['ignored-credentials'],
+  ],
+  ['OBTenant', {}, { edits: { ignored: ['spec.collate is not in effect'] } }, []],
   ['OBCluster', {}, {}, ['cluster-defaults']],
   ['OBTenant', {}, { tenantRole: 'PRIMARY' }, ['protected-primaries', 'empty-root-password']],
   ['OBTenant', {}, { ...primary, supersededBy: 'copy' }, ['protected-primaries', 'fenced-primaries']],

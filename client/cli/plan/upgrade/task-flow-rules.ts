@@ -5,13 +5,18 @@ import { listAll } from '../../core/list-all.js';
 import type { AffectedObjects } from './new-rules.js';
 
 const GROUP = 'oceanbase.oceanbase.com';
-const KINDS = ['OBCluster', 'OBTenant'];
+const KINDS = ['OBCluster', 'OBTenant', 'OBTenantBackupPolicy'];
 
 interface StoredFlowObject {
   kind: string;
   metadata: { name: string; namespace?: string; annotations?: Record<string, string> };
   spec?: { forceDelete?: boolean };
-  status?: { tenantRole?: string; supersededBy?: string; credentials?: { root?: string } };
+  status?: {
+    tenantRole?: string;
+    supersededBy?: string;
+    credentials?: { root?: string };
+    edits?: { ignored?: string[] };
+  };
 }
 
 const annotationOf = ({ metadata }: StoredFlowObject, name: string): string | undefined =>
@@ -45,6 +50,12 @@ const RULES: readonly (Omit<AffectedObjects, 'objects'> & {
     id: 'cluster-defaults',
     step: 'only new clusters get a PodDisruptionBudget, and the mode service by default; to add the budget, run "drover flow reset obcluster/NAME --to bootstrapped" after the upgrade, and to change the mode, switch over to a new cluster',
     affects: ({ kind }) => kind === 'OBCluster',
+  },
+  {
+    id: 'ignored-credentials',
+    step: 'an object with a credential that is not in effect is no longer Ready; follow its condition EditIgnored',
+    affects: ({ status }) =>
+      status?.edits?.ignored?.some((one) => /^\S*(credentials|Secret)/.test(one)) === true,
   },
 ];
 

@@ -28,10 +28,11 @@ export const edits: EditRules<Policy, Facts> = {
   },
   'spec.logArchive.concurrency': 'applied',
   // The database does not reveal its access key.
-  'spec.logArchive.destination.ossAccessSecret': { rule: 'atCreation', advice },
+  'spec.logArchive.destination.ossAccessSecret': { rule: 'atCreation', advice, clearsReady: true },
   'spec.dataBackup.destination.ossAccessSecret': {
     rule: 'atCreation',
     advice,
+    clearsReady: true,
     // A new path or accessId sets the whole destination again.
     matches: ({ facts }) => (facts.changes.data === undefined ? undefined : true),
     allows: (spec, old) => spec.dataBackup.destination.path !== old.dataBackup.destination.path,

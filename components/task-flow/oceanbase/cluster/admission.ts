@@ -129,7 +129,7 @@ async function warnOfRemovedParameters({
       'ParameterRemoved',
       spec.parameters?.some((one) => one.name === old.name) === true,
       'spec.parameters',
-      `no longer has ${old.name}, which keeps the value "${old.value}" in the database; to change that, list it with the value that you want`,
+      `no longer has ${old.name}, which keeps the value "${old.value}" in the database; the cluster is not Ready until you list it with the value that you want, or delete its OBParameter`,
     ),
   );
 }

@@ -95,17 +95,22 @@ export function zoneDifferences(spec: Spec, zones: readonly Zone[]): ZoneDiffere
 type Parameter = ObjectOf<typeof OBParameter>;
 
 /**
- * Returns the parameters for which no OBParameter has the desired value, and the OBParameters that are no longer
- * needed.
+ * Returns the parameters for which no OBParameter has the desired value, and the OBParameters that the spec no longer has.
+ * Those whose value is in effect are `kept`, as the record of it, and the others are `surplus`.
  */
-export const parameterDifferences = (
+export function parameterDifferences(
   { parameters = [] }: Spec,
   present: readonly Parameter[],
-): { unset: { name: string; value: string }[]; surplus: Parameter[] } => ({
-  unset: parameters.filter(
-    (parameter) => !present.some(({ spec }) => isDeepStrictEqual(spec.parameter, parameter)),
-  ),
-  surplus: present.filter(
+): { unset: { name: string; value: string }[]; surplus: Parameter[]; kept: Parameter[] } {
+  const removed = present.filter(
     (one) => !isTerminating(one) && !parameters.some(({ name }) => name === one.spec.parameter.name),
-  ),
-});
+  );
+  const kept = removed.filter(({ status }) => status?.status === 'matched');
+  return {
+    unset: parameters.filter(
+      (parameter) => !present.some(({ spec }) => isDeepStrictEqual(spec.parameter, parameter)),
+    ),
+    surplus: removed.filter((one) => !kept.includes(one)),
+    kept,
+  };
+}

@@ -52,7 +52,7 @@ const ZONE_TEMPLATE: Rule = {
 
 const userSecret = (user: ClusterUser, advice: string): [string, Rule] => [
   `spec.userSecrets.${user}`,
-  { rule: 'atCreation', advice, matches: ({ facts }) => facts.logins[user] },
+  { rule: 'atCreation', advice, clearsReady: true, matches: ({ facts }) => facts.logins[user] },
 ];
 const RESET = 'the database denies its password; reset the status to bootstrapped to set it';
 

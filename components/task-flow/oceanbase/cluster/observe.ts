@@ -41,19 +41,21 @@ export async function observe(
     zones.surplus.some(({ spec }) => spec.topology.zone === zone),
   );
   const held = await Promise.all(zones.resized.map((pair) => findHeldScaleIn(c, pair)));
+  const differences = parameterDifferences(c.spec, parameters);
   const { outage, logins } = c.status === 'running' ? await observeDatabase(c) : { logins: {} };
   return {
     facts: {
       zones,
       logins,
       otherAnnotations: listOtherAnnotations(c, children),
-      parameters: parameterDifferences(c.spec, parameters),
+      parameters: differences,
       heldDeletion: blockingPool && zoneInUse(blockingPool),
       heldResize: held.includes(undefined) ? undefined : held[0],
       problem:
         outage ??
         findUnreadyChild(OBZone, children, 'running') ??
-        findUnreadyChild(OBParameter, parameters, 'matched'),
+        findUnreadyChild(OBParameter, parameters, 'matched') ??
+        differences.kept.map(describeKeptParameter)[0],
     },
     status: {
       image: children[0]?.spec.observerTemplate.image ?? c.spec.observer.image,
@@ -65,6 +67,12 @@ export async function observe(
     },
   };
 }
+
+const describeKeptParameter = ({ metadata, spec: { parameter } }: ObjectOf<typeof OBParameter>): Pending =>
+  pending(
+    `spec.parameters no longer has ${parameter.name}, but the database keeps the value "${parameter.value}"; list it with the value that you want, or delete OBParameter "${metadata.name}" to accept this one`,
+    { reason: 'UnsupportedChange' },
+  );
 
 function listOtherAnnotations(c: Context, zones: readonly ObjectOf<typeof OBZone>[]): string[] {
   const wanted = { metadata: { name: c.name, annotations: buildZoneAnnotations(c, zones) } };

@@ -78,6 +78,7 @@ export const edits: EditRules<typeof OBTenant, Facts> = {
   'spec.credentials.root': {
     rule: 'atCreation',
     advice: 'only a first password is applied; request CHANGE_PASSWORD for a later one',
+    clearsReady: true,
     matches: ({ facts }) => facts?.root.matches,
     allows: (spec, old) => !old.credentials?.root || !spec.credentials?.root,
   },
@@ -85,6 +86,7 @@ export const edits: EditRules<typeof OBTenant, Facts> = {
     rule: 'atCreation',
     advice:
       'an existing user keeps its password. To create a missing one, reset the status to "maintaining standby user"',
+    clearsReady: true,
     matches: ({ facts }) => facts?.standbyUser.matches,
     allows: (spec, old) => !old.credentials?.standbyRo || !spec.credentials?.standbyRo,
   },
