@@ -192,6 +192,7 @@ describe('installed from a tarball', { timeout: SLOW_MS }, () => {
     await drover('kubectl apply -f my-operator/bundle.yaml');
     await drover('flow watch bundle/shop');
     expect(await merged(2)).toEqual({ DATABASE_HOST: 'db.example.com', MAIL_HOST: 'mail.example.com' });
+    expect(await drover('kubectl get validatingwebhookconfigurations -o name')).toContain('/bundle-operator');
     const check = `
       import { checkEdits } from 'drover/operator';
       import operator, { Bundle } from './dist/operator.js';

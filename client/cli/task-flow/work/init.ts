@@ -15,7 +15,7 @@ const PACKAGE = {
   type: 'module',
   scripts: {
     build: 'tsc && drover generate operator dist/operator.js --to manifests',
-    start: `TEMPORAL_ADDRESS=$(node -p "require('./.drover/endpoints.json').temporal") node dist/main.js --kubeconfig .drover/kubeconfig`,
+    start: `TEMPORAL_ADDRESS=$(node -p "require('./.drover/endpoints.json').temporal") node dist/main.js --kubeconfig .drover/kubeconfig --webhook-port 9443 --webhook-url https://127.0.0.1:9443`,
   },
   devDependencies: { '@types/node': '^20.19.0', typescript: '^7.0.2' },
 };
