@@ -3,7 +3,12 @@ import { isTerminating } from '../../api/task-flow/context.js';
 import type { ReadContext } from '../../api/task-flow/context.js';
 import { initialStatusOf, isFinalRunStatus } from '../../api/task-flow/definition.js';
 import type { Definition } from '../../api/task-flow/definition.js';
-import { MAX_REQUEST_AGE_MS, requestedAt } from '../../api/task-flow/annotations.js';
+import {
+  getFlowAnnotation,
+  isRequestTooOld,
+  MAX_REQUEST_AGE_MS,
+  requestedAt,
+} from '../../api/task-flow/annotations.js';
 import { failed } from '../../api/task-flow/outcomes.js';
 import { ARCHIVED } from '../../workflows/task-flow/contract.js';
 import type { FlowDecision, FlowReply } from '../../workflows/task-flow/contract.js';
@@ -69,8 +74,13 @@ export async function decideNextStep(
     );
   }
   if (isTerminating(object)) return decided({ next: 'end', succeeded: false });
+  const withdrawnBy = getFlowAnnotation(kind, object, 'withdrawn-by');
+  if (run !== undefined && withdrawnBy !== undefined) {
+    const message = `cancelled by ${withdrawnBy} before it started`;
+    return decided({ next: 'status', status: run.failed, why: { reason: 'Cancelled', message } });
+  }
   // The bridge checked this when it started the workflow, but no worker may have been running since then.
-  if (run !== undefined && timing.now() - Date.parse(requestedAt(kind, object)) > MAX_REQUEST_AGE_MS) {
+  if (run !== undefined && isRequestTooOld(kind, object, timing.now())) {
     const message = `the request was made at ${requestedAt(kind, object)} and did not start within ${MAX_REQUEST_AGE_MS / 1000} s; create a new one`;
     return decided({ next: 'status', status: run.failed, why: { reason: 'RequestTooOld', message } });
   }

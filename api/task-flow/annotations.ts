@@ -18,6 +18,8 @@ export type FlowAnnotation =
   | 'taken-by'
   /** On a run: `<kind>/<name>/<uid>` of the run that has taken one of its locks. */
   | 'superseded-by'
+  /** On a run: who has cancelled it before its first flow. */
+  | 'withdrawn-by'
   /** On a copied object: its uid, set after the copied status has been cleared. */
   | 'begun'
   /** The object's own uid, set when a rescue abandons it. */
@@ -55,6 +57,9 @@ export const MAX_REQUEST_AGE_MS = 900_000;
 /** When a run or a rescue was requested. */
 export const requestedAt = (kind: { group: string }, object: Resource): string =>
   getFlowAnnotation(kind, object, 'requested-at') ?? object.metadata.creationTimestamp ?? '';
+
+export const isRequestTooOld = (kind: { group: string }, object: Resource, now: number): boolean =>
+  now - Date.parse(requestedAt(kind, object)) > MAX_REQUEST_AGE_MS;
 
 /** A run, as an annotation names it. */
 export interface RunReference {

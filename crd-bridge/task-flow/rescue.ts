@@ -193,6 +193,8 @@ async function processRescue(
     }));
     return {};
   }
+  if (type === 'cancel' && (await withdrawRun(bridge, served, target, requesterOf(bridge, rescue))))
+    return {};
   if (isFinishedOrAbandoned(served, target))
     return {
       refusal: {
@@ -204,4 +206,25 @@ async function processRescue(
   if (recorded !== undefined)
     await bridge.workflows.signal(recorded.workflowId, FLOW_SIGNALS.rescue, { name, uid });
   return undefined;
+}
+
+/**
+ * A run that has not started has no flow to cancel, so the worker reads this mark before it selects one (F1.4). The hint
+ * is still sent, for a flow that was selected in the meantime.
+ * @returns whether the mark has ended the run
+ */
+async function withdrawRun(
+  { writer }: FlowBridge,
+  { cache, definition: { kind, idle, run } }: ServedKind,
+  target: FlowObject,
+  requester: string,
+): Promise<boolean> {
+  const status = target.status?.status ?? '';
+  if (run === undefined) return false;
+  if (status !== '' && !idle.includes(status))
+    return status === run.failed && getFlowAnnotation(kind, target, 'withdrawn-by') === requester;
+  await writer.metadata(cache, refOf(target), ({ metadata }) => ({
+    annotations: { [flowAnnotationKey(kind, 'withdrawn-by')]: requester, ...metadata.annotations },
+  }));
+  return false;
 }

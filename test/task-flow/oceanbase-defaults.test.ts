@@ -317,4 +317,19 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     await space.remove(OBParameter, 'db-1-enable-sql-audit');
     await space.ready(OBCluster, 'db');
   });
+
+  test('[F1.4] a failover that is cancelled before it starts never does, and a new one starts', async ({
+    expect,
+  }) => {
+    const space = await openSites();
+    await createTenantPair(space, 't');
+    const spec = { type: 'FAILOVER', force: true, failover: { standbyTenant: 'ts' } };
+    const annotations = { [`${OBTenant.group}/pause-reconciling`]: 'true' };
+    await space.create(OBTenantOperation, 'over', { metadata: { annotations }, spec });
+    expect(await space.rescue('cancel', OBTenantOperation, 'over')).toBe('Successful');
+    await space.annotate(OBTenantOperation, 'over', 'pause-reconciling', null);
+    expect(await space.waitForReason(OBTenantOperation, 'over', 'Cancelled')).toContain('before it started');
+    expect(await readTenantColumn(space, 'west', 'ts', 'tenant_role')).toBe('STANDBY');
+    expect(await operate(space, 'again', spec)).toBe('SUCCESSFUL');
+  });
 });

@@ -20,6 +20,7 @@ export {
   getLockHolder,
   getSupersedingRun,
   isAbandoned,
+  isRequestTooOld,
 } from '../../../api/task-flow/annotations.js';
 export { isTerminating, refOf } from '../../../api/task-flow/context.js';
 export {

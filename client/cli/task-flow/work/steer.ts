@@ -1,6 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { flowAnnotationKey } from '../../../../api/task-flow/annotations.js';
 import type { RescueObject } from '../../../../api/task-flow/rescue.js';
+import type { KubeClient } from '../../../../kube/client.js';
+import { isConflict, isForbidden } from '../../../../kube/error.js';
+import type { ObjectKey } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
@@ -103,17 +106,39 @@ export async function runFlowVerb(
       targetStatus: flags.to,
     },
   });
-  for (const end = Date.now() + RESULT_TIMEOUT_MS; Date.now() < end; await sleep(POLL_MS)) {
-    const { status, message = '' } =
-      (await kube.get<RescueObject>({ ...type, namespace, name }))?.status ?? {};
-    if (status === 'Failed') throw new CliError(`${verb} of ${target} was rejected: ${oneLine(message)}`);
-    if (status !== 'Successful') continue;
-    terminal.out(
-      `${verb} of ${target} was accepted (${rescue.kind} ${name})${message && `; ${oneLine(message)}`}`,
-    );
-    return finish();
+  const { status, message = '' } = await awaitRescueResult(kube, { ...type, namespace, name }, verb);
+  if (status === 'Failed') throw new CliError(`${verb} of ${target} was rejected: ${oneLine(message)}`);
+  terminal.out(
+    `${verb} of ${target} was accepted (${rescue.kind} ${name})${message && `; ${oneLine(message)}`}`,
+  );
+  return finish();
+}
+
+/** A rescue that gets no result in time is withdrawn, so that it does not act after the user has moved on. */
+export async function awaitRescueResult(
+  kube: KubeClient,
+  key: ObjectKey,
+  verb: FlowVerb,
+): Promise<NonNullable<RescueObject['status']>> {
+  const hint = 'check that the operator is running';
+  for (const end = Date.now() + RESULT_TIMEOUT_MS; ; await sleep(POLL_MS)) {
+    const { metadata, status } = (await kube.get<RescueObject>(key)) ?? {};
+    if (status?.status === 'Successful' || status?.status === 'Failed') return status;
+    if (Date.now() < end) continue;
+    try {
+      // A late cancellation only stops work, and the user still wants that.
+      if (verb === 'cancel') break;
+      await kube.delete(key, { resourceVersion: metadata?.resourceVersion });
+    } catch (error) {
+      if (isConflict(error)) continue;
+      if (isForbidden(error)) break;
+      throw error;
+    }
+    throw new CliError(`${key.kind} "${key.name}" was not processed in time, and has been withdrawn`, {
+      hints: [`${hint}, and repeat the command`],
+    });
   }
-  throw new CliError(`${rescue.kind} "${name}" has not been processed yet`, {
-    hints: ['check that the operator is running; the rescue stays valid for 15 minutes unless you delete it'],
+  throw new CliError(`${key.kind} "${key.name}" has not been processed yet`, {
+    hints: [`${hint}; the rescue stays valid for 15 minutes unless you delete it`],
   });
 }

@@ -1,10 +1,11 @@
 /** Tasks that activate a standby, and report what that may have lost (F8.7, F8.9). */
-import { builders, getSupersedingRun, goTo, pending } from 'drover/operator';
-import type { ObjectOf, ReadContext } from 'drover/operator';
+import { builders, getSupersedingRun, goTo, isRequestTooOld, pending } from 'drover/operator';
+import type { GoTo, ObjectOf, ReadContext } from 'drover/operator';
 import { SLOW_STATEMENT } from '../database/session.js';
 import type { TenantRow } from '../database/views/tenant.js';
 import { isDefiniteFailure } from '../failures.js';
 import { OBTenantOperation } from '../kinds/tenant.js';
+import type { FoundTenant } from '../tenant/lookup.js';
 import { findTarget } from './checks.js';
 import { checkPrimaryIsDown } from './live-primary.js';
 
@@ -29,6 +30,24 @@ const listSuperseded = async (c: Context): Promise<Operation[]> =>
     (other) => getSupersedingRun(OBTenantOperation, other)?.uid === c.object.metadata.uid,
   );
 
+/** A failover can wait hours for its standby. By then, the primary that it was to replace may be healthy again. */
+async function refuseLateForce(c: Context, standby: FoundTenant): Promise<GoTo<'FAILED'> | undefined> {
+  if (c.spec.force !== true || c.inherited || !isRequestTooOld(OBTenantOperation, c.object, Date.now()))
+    return undefined;
+  if ((await listSuperseded(c)).length > 0) return undefined;
+  try {
+    await checkPrimaryIsDown(c, standby, false);
+    return undefined;
+  } catch (error) {
+    if (!isDefiniteFailure(error) || error.reason !== 'PrimaryAlive') return undefined;
+    return goTo('FAILED', {
+      reason: 'RequestTooOld',
+      message:
+        'the standby did not respond in time, and the primary is serving now; create a new operation if you still want it',
+    });
+  }
+}
+
 export const activateStandby = task('activate standby tenant', {
   ...SLOW_STATEMENT,
   skippable: false,
@@ -37,7 +56,10 @@ export const activateStandby = task('activate standby tenant', {
     const { db, row } = tenant;
     if (row.role === 'PRIMARY') return undefined;
     if (c.notes === undefined)
-      return pending('recording the end of the log', { notes: { logEndsAt: logEndOf(row) } satisfies Notes });
+      return (
+        (await refuseLateForce(c, tenant)) ??
+        pending('recording the end of the log', { notes: { logEndsAt: logEndOf(row) } satisfies Notes })
+      );
     // ACTIVATE is refused while the promotion of a switchover is being prepared.
     const statement = row.switchoverStatus.endsWith('SWITCHING TO PRIMARY')
       ? 'switchover to primary'

@@ -90,7 +90,8 @@ export async function checkSwitchoverIsStranded(
 export async function checkPrimaryIsDown(
   c: ReadContext<typeof OBTenantOperation>,
   standby: FoundTenant,
+  isForced = c.spec.force === true,
 ): Promise<void> {
-  if (c.spec.force === true || standby.row.role === 'PRIMARY') return;
+  if (isForced || standby.row.role === 'PRIMARY') return;
   await Promise.all([checkLogSource(c, standby), checkArchiveWriter(c, standby), checkCopies(c, standby)]);
 }
