@@ -110,6 +110,18 @@ export const TASK_FLOW_MUTATIONS: readonly Mutation[] = [
     guards: [{ kind: 'tests', files: ['test/fuzz/task-flow/operations.test.ts'] }],
   },
   {
+    name: 'flow-fence',
+    breaks: 'a superseded primary keeps taking writes',
+    edits: [
+      {
+        file: 'components/task-flow/oceanbase/tenant/definition.ts',
+        from: "if (row.role === 'PRIMARY' && fencedBy",
+        to: "if (row.role === 'RESTORE' && fencedBy",
+      },
+    ],
+    guards: [{ kind: 'tests', files: ['test/fuzz/task-flow/operations.test.ts'] }],
+  },
+  {
     name: 'flow-put-back',
     breaks: 'a zone is deleted although it is in the spec again',
     edits: [
