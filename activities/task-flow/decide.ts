@@ -3,7 +3,12 @@ import { isTerminating } from '../../api/task-flow/context.js';
 import type { ReadContext } from '../../api/task-flow/context.js';
 import { initialStatusOf, isFinalRunStatus } from '../../api/task-flow/definition.js';
 import type { Definition } from '../../api/task-flow/definition.js';
-import { MAX_REQUEST_AGE_MS, requestedAt } from '../../api/task-flow/annotations.js';
+import {
+  getFlowAnnotation,
+  isRequestTooOld,
+  MAX_REQUEST_AGE_MS,
+  requestedAt,
+} from '../../api/task-flow/annotations.js';
 import { failed } from '../../api/task-flow/outcomes.js';
 import { ARCHIVED } from '../../workflows/task-flow/contract.js';
 import type { FlowDecision, FlowReply } from '../../workflows/task-flow/contract.js';
@@ -11,7 +16,8 @@ import { requireBoundedSize, truncateFlowMessage } from './errors.js';
 import { buildFlowOutline } from './outline.js';
 import type { FlowTiming } from './outline.js';
 import { unknownValueOutcome } from './starting-point.js';
-import { updateEditRecord } from '../../api/task-flow/edit-record.js';
+import { findUnreadyEdit, updateEditRecord } from '../../api/task-flow/edit-record.js';
+import { EDIT_IGNORED } from '../../api/task-flow/holds.js';
 
 type ObservedFields = FlowReply['shown'];
 
@@ -68,8 +74,13 @@ export async function decideNextStep(
     );
   }
   if (isTerminating(object)) return decided({ next: 'end', succeeded: false });
+  const withdrawnBy = getFlowAnnotation(kind, object, 'withdrawn-by');
+  if (run !== undefined && withdrawnBy !== undefined) {
+    const message = `cancelled by ${withdrawnBy} before it started`;
+    return decided({ next: 'status', status: run.failed, why: { reason: 'Cancelled', message } });
+  }
   // The bridge checked this when it started the workflow, but no worker may have been running since then.
-  if (run !== undefined && timing.now() - Date.parse(requestedAt(kind, object)) > MAX_REQUEST_AGE_MS) {
+  if (run !== undefined && isRequestTooOld(kind, object, timing.now())) {
     const message = `the request was made at ${requestedAt(kind, object)} and did not start within ${MAX_REQUEST_AGE_MS / 1000} s; create a new one`;
     return decided({ next: 'status', status: run.failed, why: { reason: 'RequestTooOld', message } });
   }
@@ -79,7 +90,13 @@ export async function decideNextStep(
   const shown = edits === undefined ? fields : { ...fields, edits };
   const choice = definition.select({ status, spec, facts: observed.facts });
   const stay = { next: 'idle', generation: object.metadata.generation ?? 1 } as const;
-  if (choice === status) return decided(stay, shown);
+  if (choice === status) {
+    const message = edits && findUnreadyEdit(definition, { ...object, spec }, edits);
+    return decided(
+      message === undefined ? stay : { ...stay, unready: { reason: EDIT_IGNORED, message } },
+      shown,
+    );
+  }
   if (typeof choice !== 'object' || choice === null) {
     const next = requireKnownStatus(definition, 'select', choice);
     return decided(

@@ -7,6 +7,7 @@ export const KIT_LABEL = 'drover.dev/task-flow';
 /** The name of an annotation, without the operator's API group prefix. */
 export type FlowAnnotation =
   | 'pause-reconciling'
+  /** `true` protects the object. `false` ends that, and an operator may take it as consent to lose the object's data. */
   | 'ignore-deletion'
   | 'requested-at'
   /** Set by the admission webhook. */
@@ -17,6 +18,8 @@ export type FlowAnnotation =
   | 'taken-by'
   /** On a run: `<kind>/<name>/<uid>` of the run that has taken one of its locks. */
   | 'superseded-by'
+  /** On a run: who has cancelled it before its first flow. */
+  | 'withdrawn-by'
   /** On a copied object: its uid, set after the copied status has been cleared. */
   | 'begun'
   /** The object's own uid, set when a rescue abandons it. */
@@ -35,12 +38,28 @@ export const getFlowAnnotation = (
 export const isAbandoned = (kind: { group: string }, object: Resource): boolean =>
   getFlowAnnotation(kind, object, 'abandoned') === object.metadata.uid;
 
+export const isProtected = (kind: { group: string }, object: Resource | undefined): boolean =>
+  getFlowAnnotation(kind, object, 'ignore-deletion') === 'true';
+
+/** The step that allows an object's deletion, for the end of a message. */
+export const describeDeletionConsent = (
+  kind: { group: string; kind: string },
+  { metadata: { name, namespace = 'default' } }: Resource,
+): string =>
+  `run "drover flow protect ${kind.kind.toLowerCase()}/${name} -n ${namespace} --off", which sets the annotation ${flowAnnotationKey(kind, 'ignore-deletion')} to "false"`;
+
+export const describeProtection = (kind: { group: string; kind: string }, object: Resource): string =>
+  `${kind.kind} "${object.metadata.name}" is protected; to delete it, ${describeDeletionConsent(kind, object)}`;
+
 /** A run or rescue that does not start within this time of its request never starts. */
 export const MAX_REQUEST_AGE_MS = 900_000;
 
 /** When a run or a rescue was requested. */
 export const requestedAt = (kind: { group: string }, object: Resource): string =>
   getFlowAnnotation(kind, object, 'requested-at') ?? object.metadata.creationTimestamp ?? '';
+
+export const isRequestTooOld = (kind: { group: string }, object: Resource, now: number): boolean =>
+  now - Date.parse(requestedAt(kind, object)) > MAX_REQUEST_AGE_MS;
 
 /** A run, as an annotation names it. */
 export interface RunReference {

@@ -82,14 +82,8 @@ const HARMFUL: Record<string, string[]> = {
     'KlusterletSettingsStayBehind',
     'WorksStayBehind',
   ],
-  'Task flows': ['EditIgnored', 'ProtectionRemoved', 'Unsettled'],
-  OceanBase: [
-    'ParameterRemoved',
-    'PromotedStandbyDeleted',
-    'StandbyNotReplaying',
-    'TenantNotProtected',
-    'TimestampWithoutOffset',
-  ],
+  'Task flows': ['Unsettled'],
+  OceanBase: ['StandbyNotReplaying', 'TimestampWithoutOffset'],
 };
 
 const CODES = Object.values(ALL_WARNINGS).flatMap((entries) => Object.keys(entries));

@@ -43,10 +43,11 @@ export const tenantSpec = (name: string, obcluster: string, more: object = {}): 
   ...more,
 });
 
+/** The mode `normal` needs no Service addresses, of which a test environment has few. `''` omits the annotation. */
 export async function createCluster(
   testNamespace: OperatorTestNamespace,
   name: string,
-  { replicas = [1], mode = '' } = {},
+  { replicas = [1], mode = 'normal' } = {},
 ): Promise<void> {
   await testNamespace.create(Secret, 'root', { stringData: { password: PASSWORD } });
   await testNamespace.create(OBCluster, name, {
@@ -70,6 +71,17 @@ export async function createTenantPair(
   });
   await testNamespace.ready(OBTenant, standbyTenant);
   return { primaryTenant, standbyTenant };
+}
+
+/** Deletes a tenant or a cluster with consent to lose its data, and waits until it is gone. */
+export async function deleteWithData(
+  testNamespace: OperatorTestNamespace,
+  kind: typeof OBTenant | typeof OBCluster,
+  name: string,
+): Promise<void> {
+  await testNamespace.annotate(kind, name, 'ignore-deletion', 'false');
+  await testNamespace.remove(kind, name);
+  await testNamespace.gone(kind, name);
 }
 
 /**

@@ -20,6 +20,7 @@ import {
   clusterSpec,
   createCluster,
   createTenantPair,
+  deleteWithData,
   injectDatabaseFault,
   PASSWORD,
   poolsOf,
@@ -154,11 +155,12 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
   test('[F1.11] an edit that counts only at creation gets a warning and a condition, until it is reverted', async ({
     expect,
   }) => {
-    const space = await openSites(['db'], { mode: '' });
+    const space = await openSites(['db'], { mode: 'normal' });
     await kubectlSays(
       space,
       /Warning: metadata.annotations.mode: counts only at creation/,
       'annotate',
+      '--overwrite',
       'obcluster/db',
       `${OBCluster.group}/mode=service`,
     );
@@ -174,7 +176,7 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     await withoutIgnoredEdits(space, OBCluster, 'db');
   });
 
-  test('[F7.27] credentials that are added later are applied, and a later password is reported', async ({
+  test('[F7.27] credentials that are added later are applied, and a later password needs an operation', async ({
     expect,
   }) => {
     const space = await openSites(['db']);
@@ -183,7 +185,7 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     expect(await space.waitForReason(OBTenant, 'shop', 'SecretNotFound')).toContain(
       'spec.credentials.root is "later"',
     );
-    expect((await space.get(OBTenant, 'shop'))?.status?.credentials?.root).toBeUndefined();
+    expect((await space.get(OBTenant, 'shop'))?.status?.credentials?.root).toBe('shop-root');
     await space.create(Secret, 'later', { stringData: { password: 'first' } });
     expect((await space.ready(OBTenant, 'shop')).status?.credentials).toEqual({
       root: 'later',
@@ -198,8 +200,15 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
         ].map(([user, password = '']) => acceptsLogin(space, 'db', `${user}@shop`, password)),
       );
     expect(await logins()).toEqual([false, true, true]);
-    await space.patch(OBTenant, 'shop', { spec: { credentials: { root: 'root' } } });
-    expect(await space.waitForReason(OBTenant, 'shop', 'EditIgnored')).toContain('CHANGE_PASSWORD');
+    const renamed = { spec: { credentials: { root: 'root' } } };
+    await kubectlSays(
+      space,
+      /first request .* CHANGE_PASSWORD/,
+      'patch',
+      'obtenant/shop',
+      '--type=merge',
+      `-p=${JSON.stringify(renamed)}`,
+    );
     await space.patch(Secret, 'later', { stringData: { password: 'wrong' } });
     expect(await space.waitForReason(OBTenant, 'shop', 'AccessDenied')).toContain('Secret "later"');
     expect(await logins()).toEqual([false, true, true]);
@@ -209,6 +218,8 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
       type: 'CHANGE_PASSWORD',
       changePwd: { tenant: 'shop', secretRef: 'root' },
     });
+    await space.patch(OBTenant, 'shop', renamed);
+    await space.ready(OBTenant, 'shop');
     await withoutIgnoredEdits(space, OBTenant, 'shop');
     expect(await acceptsLogin(space, 'db', 'root@shop', PASSWORD)).toBe(true);
   });
@@ -245,14 +256,10 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     await space.remove(OBTenant, 'near');
     await space.gone(OBTenant, 'near');
     await space.patch(OBTenant, 'main', { spec: { tenantRole: 'STANDBY', source: { tenant: 'copy' } } });
-    expect(await space.waitForReason(OBTenant, 'main', 'EditIgnored')).toMatch(
-      /spec.tenantRole.*spec.source.tenant/,
-    );
-    expect(await readTenantColumn(space, 'east', 'main', 'tenant_role')).toBe('PRIMARY');
-    for (const kind of [OBTenantBackupPolicy, OBTenant]) {
-      await space.remove(kind, 'main');
-      await space.gone(kind, 'main');
-    }
+    expect(await space.waitForReason(OBTenant, 'main', 'EditIgnored')).toContain('spec.source.tenant');
+    await space.remove(OBTenantBackupPolicy, 'main');
+    await space.gone(OBTenantBackupPolicy, 'main');
+    await deleteWithData(space, OBTenant, 'main');
     await addTenant(space, 'main', own('main', 'east', 'copy'));
     await space.ready(OBTenant, 'copy');
     const back = { type: 'SWITCHOVER', switchover: { primaryTenant: 'copy', standbyTenant: 'main' } };
@@ -286,6 +293,8 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     const held = await injectDatabaseFault(space, {
       mode: 'hold-before',
       statement: 'switchover to standby',
+      // The fence sends the same statement.
+      times: 1,
     });
     await space.create(OBTenantOperation, 'switch', { spec: { type: 'SWITCHOVER', switchover: pair } });
     await held.hit();
@@ -310,9 +319,10 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
     expect(await readTenantColumn(space, 'west', 'ts', 'tenant_role')).toBe('PRIMARY');
     await dead.clear();
     await space.waitForReason(OBTenant, 'tp', 'Superseded');
-    expect(await statements(space, /^(switchover|activate|set log)/)).toEqual(['activate standby']);
-    await space.annotate(OBTenant, 'ts', 'independent', 'true');
-    await space.ready(OBTenant, 'tp');
+    expect(await statements(space, /^(switchover|activate|set log)/)).toEqual([
+      'activate standby',
+      'switchover to standby',
+    ]);
   });
 
   test('[F8.10] a primary that was demoted before a forced failover is superseded', async ({ expect }) => {
@@ -366,24 +376,6 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
   });
 
   const PROTECTED = { annotations: { [`${OBTenant.group}/ignore-deletion`]: 'true' } };
-
-  test('[F7.6] admission refuses to delete the cluster of a protected tenant, and warns the other way round', async ({
-    expect,
-  }) => {
-    const space = await openSites(['db']);
-    await addTenant(space, 'shop', tenantSpec('shop', 'db'), PROTECTED);
-    expect(
-      await kubectlSays(space, /holds the data of the protected OBTenant "shop"/, 'delete', 'obcluster/db'),
-    ).toBe(true);
-    await space.annotate(OBTenant, 'shop', 'ignore-deletion', null);
-    await space.annotate(OBCluster, 'db', 'ignore-deletion', 'true');
-    await kubectlSays(
-      space,
-      /Warning: .*"db" is protected, but this tenant is not/,
-      'delete',
-      'obtenant/shop',
-    );
-  });
 
   test('[F6.9] abandoning neither deletes the cluster of a protected tenant, nor the volumes of a server', async ({
     expect,
@@ -457,7 +449,7 @@ describe.concurrent('the second day', LONG_TIMEOUT, () => {
       expect(await space.waitForReason(kind, name, 'Protected')).toContain('"shop"');
       expect(await readTenantColumn(space, 'db', 'shop', 'status')).toBe('NORMAL');
       expect(await space.list(PersistentVolumeClaim)).toHaveLength(3);
-      await space.annotate(OBTenant, 'shop', 'ignore-deletion', null);
+      await space.annotate(OBTenant, 'shop', 'ignore-deletion', 'false');
       await space.gone(OBServer, server?.metadata.name ?? '');
     },
   );

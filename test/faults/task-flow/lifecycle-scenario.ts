@@ -1,13 +1,16 @@
-/** The lifecycle of two clusters: zone changes, a lost Pod, a backup, a restore and a switchover. */
+/** The lifecycle of two clusters: zone changes, a lost Pod, a backup, a restore, a switchover and a failover. */
+import { getLockHolder } from '../../../api/task-flow/annotations.js';
 import { Pod } from '../../../api/task-flow/built-in.js';
 import { OBCluster, OBServer, OBZone } from '../../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../../components/task-flow/oceanbase/kinds/tenant.js';
 import {
   createCluster,
   createTenantPair,
+  deleteWithData,
   waitForOperation,
   poolsOf,
   readTenantRoles,
+  tenantSpec,
   topologyOf,
 } from '../../../scripts/task-flow/oceanbase.js';
 import { OBTenantBackupPolicy } from '../../../components/task-flow/oceanbase/kinds/backup.js';
@@ -22,16 +25,16 @@ const EFFECTS = {
   'add server': 2,
   'delete server': 2,
   'delete zone': 1,
-  'create tenant': 2,
+  'create tenant': 3,
   // The tenant's unit, and the pool of `sys` twice.
   'alter pool': 3,
   'alter tenant': 2,
   'start archiving': 1,
   backup: 1,
   restore: 1,
-  'activate standby': 1,
+  'activate standby': 2,
   'stop archiving': 1,
-  'switchover to standby': 1,
+  'switchover to standby': 2,
   'switchover to primary': 1,
   'set log source': 1,
   'drop tenant': 1,
@@ -92,14 +95,40 @@ export async function lifecycleScenario(testNamespace: OperatorTestNamespace): P
       'STANDBY',
       'PRIMARY',
     ]);
+    // The status may still show the primary, whose deletion needs consent.
+    await testNamespace.until(
+      OBTenant,
+      pair.primaryTenant,
+      (tenant) => tenant.status?.tenantRole === 'STANDBY' && getLockHolder(OBTenant, tenant) === undefined,
+    );
     await testNamespace.remove(OBTenant, pair.primaryTenant);
     await testNamespace.gone(OBTenant, pair.primaryTenant);
   }
-  await Promise.all([zones().then(lostPod), backups().then(tenants)]);
+  async function failover(): Promise<void> {
+    const source = { tenantRole: 'STANDBY', source: { tenant: pair.standbyTenant } };
+    await testNamespace.create(OBTenant, 'back', { spec: tenantSpec('back', 'east', source) });
+    await testNamespace.ready(OBTenant, 'back');
+    await testNamespace.create(OBTenantOperation, 'over', {
+      spec: { type: 'FAILOVER', force: true, failover: { standbyTenant: 'back' } },
+    });
+    await testNamespace.waitForReason(OBTenant, pair.standbyTenant, 'Superseded');
+    const roles = await retrySimulatorCall(() =>
+      readTenantRoles(testNamespace, [pair.standbyTenant, 'back']),
+    );
+    check('roles after a failover', roles, ['STANDBY', 'PRIMARY']);
+  }
+  await Promise.all([zones().then(lostPod), backups().then(tenants).then(failover)]);
 
   violations.push(...(await auditFlowEffects(testNamespace, { effects: EFFECTS, servers: 5 })));
-  for (const name of ['east', 'west']) await testNamespace.remove(OBCluster, name);
-  for (const name of [pair.standbyTenant, 'copy']) {
+  // The webhook refuses this, or else a finalizer holds it.
+  await testNamespace.remove(OBTenant, pair.standbyTenant).then(
+    () => testNamespace.waitForReason(OBTenant, pair.standbyTenant, 'Protected'),
+    (error: unknown) => check('the refusal', String(error).includes('to delete the data'), true),
+  );
+  const kept = await retrySimulatorCall(() => readTenantRoles(testNamespace, [pair.standbyTenant]));
+  check('a former primary that was deleted without consent', kept, ['STANDBY']);
+  for (const name of ['east', 'west']) await deleteWithData(testNamespace, OBCluster, name);
+  for (const name of [pair.standbyTenant, 'back', 'copy']) {
     await testNamespace.remove(OBTenant, name);
     await testNamespace.gone(OBTenant, name);
   }

@@ -33,7 +33,9 @@ const replicaType = z
   .describe('The replica in the zone.');
 const credentials = z
   .object({
-    root: textField('Secret for root.').optional(),
+    root: textField(
+      'Secret for root. Default for a new primary: the generated Secret `NAME-root`.',
+    ).optional(),
     standbyRo: textField(
       'Secret for the user that standbys use to read the log. Default: generated for the first standby.',
     ).optional(),
@@ -109,6 +111,7 @@ export const OBTenant = defineKind({
     supersededBy: textField(
       'The OBTenant that a failover has promoted, if it has left this one behind.',
     ).optional(),
+    fencedBy: textField('The OBTenant whose promotion makes this former primary read-only.').optional(),
     credentials: credentials.describe('The Secrets whose passwords the database has accepted.'),
   }),
   statuses: [
@@ -120,6 +123,8 @@ export const OBTenant = defineKind({
     'restore failed',
     'running',
     'switching role',
+    'fencing',
+    'unfencing',
     'adding resource pool',
     'deleting resource pool',
     'maintaining locality',

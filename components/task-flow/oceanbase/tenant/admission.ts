@@ -2,13 +2,12 @@
 import type { AdmissionContext, ObjectOf, Resource, SpecOf, Violation } from 'drover/operator';
 import { OBCluster } from '../kinds/cluster.js';
 import { quantityToNumber } from '../kinds/shared.js';
-import { OBTenant } from '../kinds/tenant.js';
+import type { OBTenant } from '../kinds/tenant.js';
 import { validateRestoreSource, warnAboutRestoreSource } from '../restore/source.js';
 import { requireDistinct, requireRoleName, violationUnless, warnIfMissing } from '../rules.js';
 import { desiredPlacement, isOtherCharset, isStandby, sourceTenantName } from './desired.js';
 import { endsWithTwoToOne, normalizeReplicaType, REPLICA_TYPES, TWO_TO_ONE } from './locality.js';
-import { isProtected } from '../protection.js';
-import { warnUnless, type Warning } from '../warnings.js';
+import type { Warning } from '../warnings.js';
 
 type Spec = SpecOf<typeof OBTenant>;
 
@@ -79,6 +78,19 @@ export function validate(spec: Spec, { name, namespace = '' }: Resource['metadat
   ];
 }
 
+/** While a tenant is not Ready, another Secret may be the fix. */
+function isNewRootPassword(spec: Spec, old: Spec, status: ObjectOf<typeof OBTenant>['status']): boolean {
+  const [wanted, before, accepted] = [spec, old, status].map((one) => one?.credentials?.root);
+  const isReady = status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
+  return (
+    isReady &&
+    status?.tenantRole === 'PRIMARY' &&
+    Boolean(wanted && before) &&
+    wanted !== before &&
+    wanted !== accepted
+  );
+}
+
 export function validateChange(
   spec: Spec,
   old: Spec,
@@ -86,6 +98,11 @@ export function validateChange(
 ): Violation[] {
   const { charset, locality = '' } = status?.tenantRecordInfo ?? {};
   return [
+    ...violationUnless(
+      !isNewRootPassword(spec, old, status),
+      'spec.credentials.root',
+      `is "${spec.credentials?.root}", but an edit does not change a password; first request an OBTenantOperation of the type CHANGE_PASSWORD with that secretRef`,
+    ),
     ...violationUnless(
       !endsWithTwoToOne(locality, desiredPlacement(spec).locality),
       'spec.pools',
@@ -104,23 +121,5 @@ export async function warn(c: AdmissionContext<typeof OBTenant>): Promise<Warnin
   return [
     ...(await warnIfMissing(c, OBCluster, 'spec.obcluster', obcluster)),
     ...(source?.restore ? warnAboutRestoreSource(source.restore, tenantRole, 'spec.source.restore') : []),
-  ];
-}
-
-export async function warnDelete({ get, spec, name }: AdmissionContext<typeof OBTenant>): Promise<Warning[]> {
-  const [cluster, tenant] = await Promise.all([get(OBCluster, spec.obcluster), get(OBTenant, name)]);
-  return [
-    ...warnUnless(
-      'TenantNotProtected',
-      cluster === undefined || !isProtected(cluster),
-      'spec.obcluster',
-      `OBCluster "${spec.obcluster}" is protected, but this tenant is not, so its data is dropped; protect each OBTenant too`,
-    ),
-    ...warnUnless(
-      'PromotedStandbyDeleted',
-      spec.tenantRole !== 'STANDBY' || tenant?.status?.tenantRole !== 'PRIMARY',
-      'spec.tenantRole',
-      'is STANDBY, but the tenant has become a primary since, and its data is dropped',
-    ),
   ];
 }

@@ -7,6 +7,7 @@ import { canLogIn, ensurePassword, ensureUser } from '../database/users.js';
 import { ignoreFailures, isDefiniteFailure, waitOnFailure } from '../failures.js';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
+import { ensureGeneratedSecret } from './credentials.js';
 import { creationStatusOf, desiredPlacement, isNamedAfter, sourceTenantName } from './desired.js';
 import { buildLogSourceLogin, STANDBY_USER } from './log-source.js';
 import { findTenant, lookUpTenant } from './lookup.js';
@@ -114,9 +115,9 @@ async function ensureTenant(c: Context): Promise<Pending | void> {
           `the database reports the tenant as ${row.status}; if it stays so, delete the OBTenant and create it again`,
         );
   }
-  await ensurePools(c);
+  const pools = await ensurePools(c);
   const { tenantName: name, charset, collate, connectWhiteList: whiteList } = c.spec;
-  const tenant = { ...desiredPlacement(c.spec), name, comment: c.object.metadata.uid ?? '' };
+  const tenant = { ...desiredPlacement(c.spec), pools, name, comment: c.object.metadata.uid ?? '' };
   if (c.status === 'creating')
     return db.run(c, 'create tenant', { ...tenant, charset, collate: collate || undefined, whiteList });
   const source = await buildLogSourceLogin(c, await findTenant(c, sourceTenantName(c.spec)), c.object);
@@ -125,7 +126,9 @@ async function ensureTenant(c: Context): Promise<Pending | void> {
 
 const creation = { ...SLOW_STATEMENT, run: withCleanup(ensureTenant) };
 
-export const createPools = task('create resource pool and config', { run: withCleanup(ensurePools) });
+export const createPools = task('create resource pool and config', {
+  run: withCleanup(async (c) => void (await ensurePools(c))),
+});
 export const createTenant = task('create tenant with clear', creation);
 export const createStandby = task('create empty standby tenant', creation);
 
@@ -134,7 +137,9 @@ export const createUsers = task('create user with credential secrets', {
   deadline: '24h',
   run: waitOnFailure(async (c: Context) => {
     const { db, row } = await findTenant(c, c.name);
-    const { root: secret, standbyRo } = c.spec.credentials ?? {};
+    const { root: given, standbyRo } = c.spec.credentials ?? {};
+    // The clients of a restored tenant have the password of its backup.
+    const secret = given || (c.status === 'creating' ? await ensureGeneratedSecret(c, 'root') : undefined);
     const isPrimary = row.role === 'PRIMARY';
     // A standby is read-only. Its Secret is verified now rather than in a failover, unless its primary has one.
     if (!(secret || standbyRo) || (!isPrimary && sourceTenantName(c.spec))) return;
