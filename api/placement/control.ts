@@ -1,5 +1,5 @@
 /** Accessors for a DRPlacementControl. Pure. */
-import { RAMEN_ANNOTATIONS } from './names.js';
+import { RAMEN_ANNOTATIONS, PLACEMENT_ANNOTATIONS } from './names.js';
 import type { DRPlacementControl, RamenCondition } from './types.js';
 
 /** Finds a condition on any Ramen object. */
@@ -26,3 +26,6 @@ export const isDrpcIdle = (control: DRPlacementControl): boolean =>
 /** While paused, an edit of the spec would count as the user's decision (P13.4). */
 export const isDrpcPaused = (control: DRPlacementControl): boolean =>
   findRamenCondition(control, 'Progressing')?.reason === 'Paused';
+
+export const declaresNoData = ({ metadata }: DRPlacementControl): boolean =>
+  metadata.annotations?.[PLACEMENT_ANNOTATIONS.noData] === 'true';

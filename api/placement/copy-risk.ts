@@ -1,5 +1,5 @@
 /** Reads the state of the peer's copy from a DRPlacementControl, for prompts, preflight and reports (P29.5). Pure. */
-import { findRamenCondition } from './control.js';
+import { findRamenCondition, declaresNoData } from './control.js';
 import { describePeerCopy, type PeerCopy } from './peer-copy.js';
 import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
 import type { DRPlacementControl } from './types.js';
@@ -12,6 +12,8 @@ export const COPY_AT_RISK = 'CopyAtRisk';
 export interface CopyRisk {
   kind: Exclude<PeerCopy['kind'], 'Current'>;
   message: string;
+  /** A failover has started from this copy, and no user has accepted what it lacks. */
+  isHeld?: true;
 }
 
 export const toCopyRisk = (copy: PeerCopy | undefined): CopyRisk | undefined =>
@@ -31,14 +33,23 @@ export function findFailoverRisk(
   { cluster }: { cluster: string },
 ): CopyRisk | undefined {
   const plan = recordedPlanOf(control);
-  return plan?.sequence === 'failover' && plan.target === cluster
-    ? toCopyRisk(targetCopyOf(plan))
-    : undefined;
+  const risk =
+    plan?.sequence === 'failover' && plan.target === cluster ? toCopyRisk(targetCopyOf(plan)) : undefined;
+  return risk !== undefined && awaitsLossAcceptance(control) ? { ...risk, isHeld: true } : risk;
 }
 
-/** Whether the application starts without some or all of the data that it had. */
-export const lacksData = (risk: CopyRisk | undefined): boolean =>
-  risk?.kind === 'NoClaims' || risk?.kind === 'Incomplete';
+export function awaitsLossAcceptance(control: DRPlacementControl): boolean {
+  const plan = recordedPlanOf(control);
+  const isDeclared = plan?.copy?.kind === 'NoClaims' && declaresNoData(control);
+  return plan?.loss === 'Pending' && plan.done === undefined && !isDeclared;
+}
+
+/** The way out for an application whose failover has started without all its data. */
+export function describeHeldLoss(control: DRPlacementControl): string {
+  const { name, namespace } = control.metadata;
+  const { home, target } = recordedPlanOf(control) ?? {};
+  return `${home} keeps its volumes until you fail back, or run "drover placement failover ${name} ${target} --accept-loss -n ${namespace}"`;
+}
 
 /** Adds what the move does about the risk. */
 export function describeMoveRisk(
@@ -49,10 +60,11 @@ export function describeMoveRisk(
   if (kind === 'Unknown') return message;
   if (dryRun) return `${message}; the test waits`;
   if (action === 'Relocate') return `${message}; the relocation waits, and the application keeps running`;
-  if (kind === 'NoClaims') return `${message}; it starts there without data`;
-  if (kind !== 'Incomplete') return message;
+  if (kind === 'NoClaims')
+    return `${message}; the failover waits while the primary is healthy, and otherwise starts there without data`;
   const plan = recordedPlanOf(control);
-  if (plan !== undefined && findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary')
+  const isKept = findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary';
+  if (plan?.copy?.kind === 'Incomplete' && !plan.copy.hasDiverged && isKept)
     return `${plan.home} has the only whole copy; failing back to it discards what has been written on ${plan.target}`;
   return plan?.sequence === 'failover' && plan.done === undefined
     ? `${message}; the failover waits, or keeps both clusters primary until you accept the loss or return to ${plan.target}`

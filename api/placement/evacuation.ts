@@ -6,7 +6,7 @@ import { isRunningTest, recordedPlanOf, type PlacementAction } from './recorded-
 import { outlineOf } from './steps.js';
 import type { DRPlacementControl } from './types.js';
 import { readPlacementWaits } from './waits.js';
-import { findFailoverRisk, type CopyRisk } from './copy-risk.js';
+import { findFailoverRisk, type CopyRisk, awaitsLossAcceptance } from './copy-risk.js';
 
 export interface Evacuation {
   from: string;
@@ -121,7 +121,8 @@ export function describeAbandonedCopy(control: DRPlacementControl, cluster: stri
   if (isDeletionHeldBy(control, cluster))
     return `${cluster} is the primary, and the deletion then removes the copy on its peer too; to keep the data, fail over first`;
   const isKept = findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary';
-  return isKept && recordedPlanOf(control)?.home === cluster
+  // A newer plan refuses the request until the loss is accepted.
+  return isKept && recordedPlanOf(control)?.home === cluster && !awaitsLossAcceptance(control)
     ? `${cluster} has the only whole copy, which is overwritten as soon as it responds; to keep it, fail back`
     : undefined;
 }
@@ -167,7 +168,11 @@ export function formatMissingData(risks: readonly (CopyRisk | undefined)[]): str
     const { length } = risks.filter((risk) => risk?.kind === kind);
     return length === 0 ? '' : `, ${length} ${label}`;
   };
-  return count('NoClaims', 'without data') + count('Incomplete', 'with incomplete data');
+  return (
+    count('NoClaims', 'without data') +
+    count('Incomplete', 'with incomplete data') +
+    count('Old', 'with old data')
+  );
 }
 
 export type EvacuationProgress =

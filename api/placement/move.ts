@@ -4,7 +4,7 @@ import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from './names.js';
 import { recordedPlanOf, type PlacementAction, isRunningTest } from './recorded-plan.js';
 import type { DRPlacementControl, DrpcSpec } from './types.js';
 import { findPrimaryOutage, findSpecRefusal } from './waits.js';
-import { describeMoveRisk, findCopyRisk } from './copy-risk.js';
+import { describeMoveRisk, findCopyRisk, awaitsLossAcceptance } from './copy-risk.js';
 import { asWarning, type Warning } from '../core/warning.js';
 
 /** The move that a spec requests. Without an action, the application stays where it was deployed. */
@@ -66,7 +66,8 @@ export function buildLossAcceptance(
     [PLACEMENT_ANNOTATIONS.resolve]: `accept-loss/${generation}`,
   });
   const { generation = 0 } = control.metadata;
-  const keepsSource = findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary';
+  const keepsSource =
+    awaitsLossAcceptance(control) || findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary';
   const plan = recordedPlanOf(control);
   const isRunning =
     plan?.done === undefined &&
@@ -92,8 +93,26 @@ export function buildEmergencyMark(
     move.action === 'Failover' &&
     !move.dryRun &&
     annotations?.[PLACEMENT_ANNOTATIONS.emergency] !== marked &&
-    (!isRequested || findRamenCondition(control, 'Stuck')?.reason === 'CopyIncomplete');
+    (!isRequested || !hasMoveBegun(control, move));
   return isNeeded ? { [PLACEMENT_ANNOTATIONS.emergency]: marked } : undefined;
+}
+
+/** The move of the running plan, or else the last one. A spec that requests it changes nothing. */
+export function moveInEffectOf(control: DRPlacementControl): PlacementMove {
+  const plan = recordedPlanOf(control);
+  return plan === undefined ||
+    plan.done !== undefined ||
+    plan.action === 'Deploy' ||
+    plan.sequence === 'revert'
+    ? lastMoveOf(control)
+    : { action: plan.action, cluster: plan.target, dryRun: plan.dryRun };
+}
+
+/** Whether the application is where the move leads, or on its way there. */
+export function hasMoveBegun(control: DRPlacementControl, move: PlacementMove): boolean {
+  const { action, cluster, dryRun } = moveInEffectOf(control);
+  const isThere = primaryClusterOf(control) === cluster;
+  return cluster === move.cluster && dryRun === move.dryRun && (isThere || action === move.action);
 }
 
 /** Returns the last completed move. Requesting it again ends a test failover (P8.3). */

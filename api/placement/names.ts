@@ -63,6 +63,8 @@ export const PLACEMENT_ANNOTATIONS = {
   priority: `${GROUP}/priority`,
   /** Set by an Emergency run: the generation whose failover does not wait for a whole copy (P29.2). */
   emergency: `${GROUP}/emergency`,
+  /** Set by users: "true" if the application needs no volume, or the names of the claims that it may lose (P18.2). */
+  noData: `${GROUP}/no-data`,
   /** Manual requests from users. */
   resolve: `${GROUP}/resolve`,
   abandon: `${GROUP}/abandon`,

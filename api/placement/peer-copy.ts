@@ -21,12 +21,19 @@ export interface CopyEvidence {
   /** When the primary was last known to stand by that report. Undefined if it does not answer. */
   answeredAt: number | undefined;
   origin: CopyOrigin | undefined;
+  /** The application has declared that it needs no volume. */
+  hasNoData?: boolean | undefined;
 }
 
 export type PeerCopy = { cluster: string } & (
   | { kind: 'Current'; lastSync?: string }
   | { kind: 'Old'; lastSync: string; ageMs?: number | undefined }
-  | { kind: 'Incomplete'; cause: CopyOrigin['cause'] | 'deployment' }
+  | {
+      kind: 'Incomplete';
+      cause: CopyOrigin['cause'] | 'deployment';
+      /** The other cluster lacks data too. */
+      hasDiverged?: true;
+    }
   | { kind: 'NoClaims' }
   | { kind: 'Unknown'; lastSync?: string; isInFuture?: true }
 );
@@ -35,8 +42,15 @@ export type PeerCopy = { cluster: string } & (
 export const OLD_AFTER_INTERVALS = 3;
 const MAX_SKEW_MS = 60_000;
 
-export function assessPeerCopy({ cluster, intervalMs, report, answeredAt, origin }: CopyEvidence): PeerCopy {
-  if (report?.hasClaims === false) return { cluster, kind: 'NoClaims' };
+export function assessPeerCopy({
+  cluster,
+  intervalMs,
+  report,
+  answeredAt,
+  origin,
+  hasNoData,
+}: CopyEvidence): PeerCopy {
+  if (report?.hasClaims === false) return { cluster, kind: hasNoData === true ? 'Current' : 'NoClaims' };
   if (intervalMs === undefined) return { cluster, kind: 'Current' };
   if (report === undefined) return { cluster, kind: 'Unknown' };
   const lastSync = findLastWholeSync(report.lastSync, origin);
@@ -50,6 +64,10 @@ export function assessPeerCopy({ cluster, intervalMs, report, answeredAt, origin
   if (report.lastSync === undefined) return { cluster, kind: 'Incomplete', cause: 'relocation' };
   return { cluster, kind: 'Old', lastSync, ageMs: Math.round(ageMs / 1000) * 1000 };
 }
+
+/** Whether a failover to such a copy starts without some or all of the application's data. */
+export const lacksData = (copy: Pick<PeerCopy, 'kind'> | undefined): boolean =>
+  copy?.kind === 'Incomplete' || copy?.kind === 'Old' || copy?.kind === 'NoClaims';
 
 function findLastWholeSync(reported: string | undefined, origin: CopyOrigin | undefined): string | undefined {
   const since = origin === undefined ? 0 : Date.parse(origin.at ?? '');

@@ -29,11 +29,12 @@ const ERROR_REASONS = new Set([
  * Runs the checks in order. The first failure supplies the reason and message.
  *
  * @param options.isAsync whether volumes are replicated on a schedule (Regional DR), in which case a group sync time is
- *   required
+ * required
+ * @param options.hasNoData whether the application has declared that it needs no volume
  */
 export function evaluateVrgProtection(
   vrg: VolumeReplicationGroup,
-  { isAsync }: { isAsync: boolean },
+  { isAsync, hasNoData = false }: { isAsync: boolean; hasNoData?: boolean },
 ): VrgProtection {
   const { metadata, spec, status } = vrg;
   if (status === undefined) return waiting('the VRG has no status yet');
@@ -46,6 +47,7 @@ export function evaluateVrgProtection(
     return found.status === 'True' ? undefined : failing(found);
   };
   const isPrimary = status.state === 'Primary';
+  const needsVolumes = !hasNoData || objectsInList(status.protectedPVCs).length > 0;
   return (
     checkHooks(vrg) ??
     check('ClusterDataReady') ??
@@ -54,7 +56,7 @@ export function evaluateVrgProtection(
     check('DestinationInfoAvailable', false) ??
     check('NoClusterDataConflict', false) ??
     checkObservedState(vrg) ??
-    (spec.replicationState === 'primary' ? checkVolumes(vrg, isAsync) : undefined) ??
+    (spec.replicationState === 'primary' && needsVolumes ? checkVolumes(vrg, isAsync) : undefined) ??
     (isPrimary ? check('ClusterDataProtected') : undefined) ?? {
       ok: true,
       reason: 'Protected',

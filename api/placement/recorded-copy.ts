@@ -12,7 +12,7 @@ export function copyOriginOf(plan: RecordedPlan | undefined, primary: string): C
   if (sequence === 'test') return { cause: 'test' };
   const demotedAt = plan.demotedAt ?? (plan.done && at);
   if (sequence === 'revert') return { cause: 'test', at: demotedAt };
-  if (sequence === 'failoverHome') return { cause: 'failover', at: demotedAt };
+  if (sequence === 'failoverHome' && !plan.keepsCopy) return { cause: 'failover', at: demotedAt };
   // The record of an adoption names the last action, but has moved nothing.
   if (target !== primary || home === target) return plan.before.copyOrigin;
   if (restartsSyncingCopy(plan)) return { cause: 'failover', at: demotedAt };
@@ -28,3 +28,9 @@ export const restartsSyncingCopy = ({ sequence, decision }: RecordedPlan): boole
 /** The copy that a plan moves to. A reversal carries the copy of the plan that it reverses, which is its source's. */
 export const targetCopyOf = (plan: RecordedPlan | undefined): PeerCopy | undefined =>
   plan?.copy?.cluster === plan?.target ? plan?.copy : undefined;
+
+/** Whether the demotion of the plan's source would overwrite the only whole copy. */
+export function leavesWholeCopy(plan: RecordedPlan): boolean {
+  const kind = targetCopyOf(plan)?.kind;
+  return kind === 'Incomplete' || (kind === 'Old' && plan.loss !== undefined);
+}

@@ -46,6 +46,10 @@ export interface RecordedPlan {
   before: PlanBefore;
   /** What a move found when it began, unless the copy was current (P29.3). */
   copy?: PeerCopy;
+  /** Whether a user has accepted what that copy lacks. Absent if it lacks nothing, and in the plans of 0.4.0. */
+  loss?: 'Pending' | 'Accepted' | undefined;
+  /** In `failoverHome`: the peer was a secondary already, so its copy stays (P29.7). */
+  keepsCopy?: true | undefined;
   /** In `revert`, `failoverHome` and a failover from a stopped source: when the peer was seen to be demoted, which restarts a copy that may have been syncing. */
   demotedAt?: string | undefined;
   /** RFC 3339. */

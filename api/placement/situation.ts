@@ -2,7 +2,7 @@
 import type { RecordedPlan } from './recorded-plan.js';
 import type { PlacementStepName } from './steps.js';
 import { outlineOf } from './steps.js';
-import { targetCopyOf } from './recorded-copy.js';
+import { leavesWholeCopy } from './recorded-copy.js';
 
 export interface PlacementPosition {
   /** The running plan and its step. */
@@ -38,7 +38,7 @@ export function describeSituation({
   const peer = plan.clusters.find((cluster) => cluster !== target) ?? target;
   const noReplica = (cluster: string): string =>
     `It cannot fail over until ${cluster} is ready and has synced`;
-  if (outlineOf(step).cleansOldPrimary === 'demote' && targetCopyOf(plan)?.kind === 'Incomplete')
+  if (outlineOf(step).cleansOldPrimary === 'demote' && leavesWholeCopy(plan))
     return {
       where: runsOn(target),
       risk: `Its data there is incomplete, and the only whole copy is on ${peer}`,

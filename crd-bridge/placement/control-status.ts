@@ -2,7 +2,12 @@
  * Builds the status of a DRPlacementControl from its workflow's reports and the view of the primary cluster (P10).
  * Pure.
  */
-import { findRamenCondition, primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
+import {
+  findRamenCondition,
+  primaryClusterOf,
+  vrgNamespaceOf,
+  declaresNoData,
+} from '../../api/placement/control.js';
 import {
   isManagedClusterAvailable,
   isVrg,
@@ -179,7 +184,10 @@ function applyProtectionStatus(
   const spent = describeSpentSnapshots(vrg, recordedPlanOf(control));
   if (spent !== undefined)
     return { ...withProtected('False', 'Progressing', spent), ...statusFromVrg(vrg, control) };
-  const { ok, reason, message } = evaluateVrgProtection(vrg, { isAsync: vrg.spec.sync === undefined });
+  const { ok, reason, message } = evaluateVrgProtection(vrg, {
+    isAsync: vrg.spec.sync === undefined,
+    hasNoData: declaresNoData(control),
+  });
   if (ok && copy !== undefined && copy.kind !== 'Current') {
     const [is, why] = PROTECTION_BY_COPY[copy.kind];
     return { ...withProtected(is, why, describePeerCopy(copy)), ...statusFromVrg(vrg, control) };

@@ -1,5 +1,5 @@
 /** Assesses the peer's copy from the bridge's caches (P29.4). */
-import { primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
+import { primaryClusterOf, vrgNamespaceOf, declaresNoData } from '../../api/placement/control.js';
 import {
   isManagedClusterAvailable,
   isVrg,
@@ -55,6 +55,7 @@ export function observePeerCopy(
       },
       answeredAt: isAnswering ? answeredAt : undefined,
       origin: copyOriginOf(plan, primary),
+      hasNoData: declaresNoData(control),
     });
   const copy = assess(now);
   if ((copy.kind !== 'Old' && copy.kind !== 'Current') || copy.lastSync === undefined || !intervalMs)

@@ -47,6 +47,7 @@ import { hasNewRequest, progressOf } from './urgency.js';
 import { getCachedPlacement } from './cached-placement.js';
 import { claimKeyOf, volSyncClaimsOf } from '../../api/placement/volsync.js';
 import { idleViewSeconds, SLOW_VIEW_SECONDS } from '../../api/placement/crowd.js';
+import { findCopyRisk } from '../../api/placement/copy-risk.js';
 
 /** A view that has been missing for this long is not being recreated. */
 const VIEW_GONE_MS = 5000;
@@ -106,6 +107,17 @@ export const enqueueOnAvailabilityChange = (
   enqueueOnFieldChange(caches.managed, isManagedClusterAvailable, ({ metadata }) =>
     keysWhere(caches, (control) => test(control) && usesCluster(caches, control, metadata.name)),
   );
+
+/** The annotations that the gates of a request read. Changing one raises no generation. */
+const GATE_ANNOTATIONS = [PLACEMENT_ANNOTATIONS.noData, PLACEMENT_ANNOTATIONS.emergency];
+
+const isCopyOld = (control: DRPlacementControl): boolean => findCopyRisk(control)?.kind === 'Old';
+
+/** An idle workflow confirms an old copy while the primary can still answer (P29.1). */
+const hasNewEvidence = (now: DRPlacementControl, before: DRPlacementControl): boolean =>
+  now.metadata.generation === before.metadata.generation &&
+  ((isCopyOld(now) && !isCopyOld(before)) ||
+    GATE_ANNOTATIONS.some((key) => now.metadata.annotations?.[key] !== before.metadata.annotations?.[key]));
 
 /** All the watch handlers that send a workflow a refresh signal. */
 export function drpcRefreshTriggers(deps: PlacementControllerDeps): WatchHandler[] {
@@ -168,7 +180,7 @@ export function drpcRefreshTriggers(deps: PlacementControllerDeps): WatchHandler
           (control) => findRamenCondition(control, 'Available')?.reason === 'ValidationFailed',
         );
       const { object, previous = object } = change;
-      return wasRolledBack(object, previous) ? [keyOf(object)] : [];
+      return wasRolledBack(object, previous) || hasNewEvidence(object, previous) ? [keyOf(object)] : [];
     }),
   ];
 }

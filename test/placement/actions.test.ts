@@ -385,3 +385,32 @@ it(
     await app.remove();
   },
 );
+
+it(
+  'runs no stage after a failover without data, until the loss is accepted [P29.5]',
+  LONG_TIMEOUT,
+  async () => {
+    const app = await new TestApplication(env, 'wiki').create({
+      spec: { pvcSelector: { matchLabels: { app: 'wikki' } } },
+    });
+    await app.waitForCondition('CopyAtRisk', 'NoClaims');
+    await app.waitForCondition('PeerReady', 'True');
+    await app.waitForWriteOn('east');
+    const plan = await createPlan([app], [move('Failover', app)], [move('Failover', app, { name: 'later' })]);
+    await env.east.updateSettings({ viewDead: true });
+    await plan.run();
+    const [failover, ...later] = await plan.ended('run');
+    expect(failover).toMatchObject({
+      phase: 'Failed',
+      reason: 'WithoutData',
+      message: expect.stringContaining('--accept-loss'),
+    });
+    expect(later.filter(({ phase }) => phase === 'Succeeded')).toEqual([]);
+    const [image = ''] = (await env.east.images()).filter((one) => one.includes(`${app.namespace}.`));
+    expect(await env.east.lines(image)).toContain((await env.east.written(image))[0]);
+    await env.reset();
+    await app.waitUntilWaitingAt('F9');
+    await app.annotate('resolve', '2/F9/skip');
+    await app.remove();
+  },
+);

@@ -63,7 +63,7 @@ it(
     const [image = ''] = (await env.west.images()).filter((one) => one.includes(`${app.namespace}.`));
     const written = await env.west.lines(image);
     await env.west.updateSettings({ viewDead: true });
-    const { code, out } = await cli(app, 'failover', 'app', 'east', '--strict', '--yes');
+    const { code, out } = await cli(app, 'failover', 'app', 'east', '--watch', '--yes');
     expect([code, out]).toEqual([1, expect.stringContaining('the copy on east is incomplete')]);
     await env.reset();
     expect(await app.waitForCondition('Stuck', 'SourceStillPrimary')).toContain(
@@ -113,13 +113,21 @@ it('counts and names an application that starts without data [P29.5] [P29.6]', L
   });
   await app.until(isDrpcIdle);
   await app.waitForCondition('CopyAtRisk', 'NoClaims');
-  const { code, out, err } = await cli(app, 'failover', '--from', 'east', '--strict', '--yes');
-  expect(err).toContain('it starts there without data');
+  const failOver = (...flags: string[]) => cli(app, 'failover', '--from', 'east', '--yes', ...flags);
+  expect(await failOver()).toMatchObject({ code: 5, out: expect.stringContaining('no-data=true') });
+  expect(await app.decisions()).toEqual(['east']);
+  await env.east.updateSettings({ viewDead: true });
+  await app.until((now) => primaryClusterOf(now) === 'west');
+  const { code, out } = await failOver();
   expect([code, out]).toEqual([
     1,
-    expect.stringMatching(/app: west has none of .*\n.*1 available, 0 stuck, 1 without data/),
+    expect.stringMatching(
+      /app: west has none of .*\n.*1 available, 0 stuck, 1 without data\nheld, .*empty-\w+\/app/,
+    ),
   ]);
+  expect([(await failOver('--no-strict')).code, (await failOver('--accept-loss')).code]).toEqual([0, 0]);
   await app.waitForEvent('WithoutData');
+  await env.reset();
   await app.waitForCondition('Stuck', 'NoClaimsProtected');
   expect(
     await env.east.kube.get({ ...SIM_KINDS.claim, namespace: app.namespace, name: 'data' }),

@@ -125,6 +125,9 @@ describe.concurrent('an unprotected volume', TIMEOUT, () => {
     await app.waitForCondition('PeerReady', 'True');
     await app.waitForWriteOn('east');
     await app.failOver('west');
+    await app.waitUntilWaitingAt('F1');
+    await app.annotate('resolve', '1/F1/skip');
+    await app.waitUntilWaitingAt('F9');
     expect(await app.waitForCondition('Stuck', 'NoClaimsProtected')).toContain('resolve app 2/F9/skip');
     expect(await app.decisions()).toEqual(['west', '(east)']);
     expect(await claimOn(env.east, app)).toBeDefined();

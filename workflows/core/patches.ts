@@ -105,6 +105,8 @@ export const PATCHES = {
     'A stopped application is not moved to the cluster that it has left.',
   ],
   'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
+  'placement-holds-known-loss': ['0.5.0', 'An old copy, or none, holds a failover like an incomplete one.'],
+  'placement-keeps-idle-copy': ['0.5.0', "A failover to the primary leaves the peer's copy as it is."],
 
   // Hub migration
   'migration-reports-every-block': ['0.2.0', 'Every change in why a send fails is reported.'],

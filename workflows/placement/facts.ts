@@ -81,6 +81,10 @@ export function describeClusterAnswer(answer: ClusterAnswer): string {
   }
 }
 
+/** Whether a cluster protects no claim, although the application may have data (P18.2). */
+export const lacksClaims = (obs: PlacementObservation, cluster: string): boolean =>
+  foundVrgOf(obs, cluster)?.vrg.hasNoClaims === true && obs.hub.drpc?.hasNoData !== true;
+
 /** Describes a primary that protects no claim. */
 export const describeNoClaims = ({ hub }: PlacementObservation, cluster: string): string =>
   `spec.pvcSelector selects no PersistentVolumeClaim for the VolumeReplicationGroup in namespace ${hub.vrgNamespace} on ${cluster}`;

@@ -46,6 +46,7 @@ import { handlePlacementManualRequest } from './requests/manual-requests.js';
 import { maintainVolSync, volSyncDueAt } from './upkeep/volsync-upkeep.js';
 import { maintainPeerCopies } from './upkeep/peer-copies.js';
 import { findTrustedTarget } from './moves/short-path.js';
+import { mustConfirmCopyAge, observeCopyAge } from './requests/copy-gate.js';
 
 /** Runs one reconcile. Returns true once the placement has been deleted. */
 export async function reconcilePlacement(placement: PlacementContext): Promise<boolean> {
@@ -125,15 +126,17 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
     freshReads.length === 0 &&
     running !== undefined &&
     !needsMaintenanceModes(running, placement.obs);
+  const fresh = [
+    ...new Set([
+      ...(planned?.fresh ?? []),
+      ...freshReads,
+      ...(running === undefined ? clustersMissingVrg(placement) : []),
+      ...(state.home !== undefined && mustConfirmCopyAge(placement) ? [state.home] : []),
+    ]),
+  ];
   const task: Omit<ObserveTask, 'authority' | 'site'> = {
     clusters: all,
-    fresh: [
-      ...new Set([
-        ...(planned?.fresh ?? []),
-        ...freshReads,
-        ...(running === undefined ? clustersMissingVrg(placement) : []),
-      ]),
-    ],
+    fresh,
     trusted: findTrustedTarget(placement),
     awaited: { ...expectedTokensOf(state, all), ...planned?.awaited },
     ...viewPaceFor(placement, { read: all, isAsking: freshReads.length > 0 }),
@@ -150,6 +153,7 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
     running === undefined || name === undefined ? 'observe' : `observe: ${stepSummaryOf(name, running)}`;
   const obs = await effects.observe(task, summary);
   applyObservation(placement, obs);
+  observeCopyAge(state, obs, fresh);
   if (state.sourceQuery === 'due' || running === undefined) delete state.sourceQuery;
   placement.pace = task.pace;
   if (running === undefined) delete placement.observedPosition;
@@ -214,6 +218,7 @@ function hasAbandonedReturned(state: PlacementState, obs: PlacementObservation):
 /** Waits while no plan is running, either for the gate of a pending request or for any change. */
 async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservation): Promise<void> {
   const { effects, state, request } = placement;
+  if (mustConfirmCopyAge(placement)) return;
   if (request !== undefined) {
     const step = request.action === 'Relocate' ? REQUEST_GATES.relocate : REQUEST_GATES.failover;
     const age = effects.now() - request.since;

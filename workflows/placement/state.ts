@@ -161,6 +161,8 @@ export interface PlacementState {
   lossAcceptedFor?: number;
   /** The request that F1 or R1 has found without a usable copy (P29.2). */
   heldCopy?: { generation: number; copy: PeerCopy; isSkipped?: true };
+  /** The peer's copy, if a fresh read of the primary has shown that it is old (P29.1). */
+  oldCopy?: { cluster: string; lastSync: string };
   /** The generation of a failover that could not start before the target of a relocation was primary (P9.5). */
   heldInOutage?: number;
   /** Set from the first VolSync claim on. */

@@ -1,5 +1,5 @@
 /** `placement.observe`: reads the hub's state of a DRPlacementControl and the VRGs on its clusters (P3). */
-import { findRamenCondition } from '../../../api/placement/control.js';
+import { findRamenCondition, declaresNoData } from '../../../api/placement/control.js';
 import { isFencedNow } from '../../../api/placement/fenced.js';
 import { schedulingIntervalMs } from '../../../api/placement/policy.js';
 import { vrgInWork } from '../../../api/placement/managed-objects.js';
@@ -267,6 +267,7 @@ function drpcFacts(drpc: DRPlacementControl): DrpcFacts {
       preferredDecision: status?.preferredDecision?.clusterName,
       lastGroupSyncTime: status?.lastGroupSyncTime,
       protectsClaims: primary && (primary.protectedpvcs ?? []).length > 0,
+      hasNoData: declaresNoData(drpc) || undefined,
       isEmergency: text(PLACEMENT_ANNOTATIONS.emergency) === String(metadata.generation) || undefined,
     }),
     conditions: omitUndefined({ Available: available, PeerReady: peerReady }),

@@ -52,9 +52,9 @@ export const PLACEMENT_WARNINGS = {
     'Writes since the last sync are lost, which a relocation would have kept.',
   ],
   CopyOld: [
-    'LostData',
+    'Requested',
     'A failover goes to a copy that is older than three sync intervals.',
-    'The failover goes on, and the newer data on the source is discarded when the source is cleaned up.',
+    'It waits while the source is healthy. Otherwise the newer data on the source is kept until a user accepts the loss.',
   ],
   CopyIncomplete: [
     'Requested',
@@ -67,9 +67,9 @@ export const PLACEMENT_WARNINGS = {
     'A failover uses the copy as it is. The prompt shows the last known sync.',
   ],
   WithoutData: [
-    'LostData',
+    'Requested',
     'A failover moves an application whose `spec.pvcSelector` selects no claim.',
-    'The application starts without its data, and the failover succeeds.',
+    'It waits while the source is healthy. Otherwise the source keeps its volumes, and the command or action fails, unless the loss is accepted or the run is an Emergency.',
   ],
   MoveWaits: [
     'Harmless',
@@ -113,8 +113,8 @@ export const PLACEMENT_WARNINGS = {
   ],
   AbandonsOnlyCopy: [
     'LostData',
-    'The cluster to abandon has the only whole copy of the data.',
-    'That copy is overwritten or deleted, without a separate acceptance of the loss.',
+    'The cluster to abandon is the silent primary of a deleted placement, or has the only whole copy in a failover that release 0.4.0 began.',
+    'The last copy is deleted or overwritten, without a separate acceptance of the loss.',
   ],
   WorkflowReplaced: [
     'Requested',

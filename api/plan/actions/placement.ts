@@ -28,7 +28,7 @@ const placementActionSchema = z
       .boolean()
       .optional()
       .describe(
-        'Continue from an incomplete copy, and without the claims that the cluster cannot restore (default false). It needs the verb resolve. Tests and the undo never do.',
+        'Continue from an incomplete, old or missing copy, and without the claims that the cluster cannot restore (default false). It needs the verb resolve. Tests and the undo never do.',
       ),
     until: z
       .enum(['Available', 'Completed'])

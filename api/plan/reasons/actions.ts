@@ -264,7 +264,7 @@ export const SYSTEM_ACTIONS = {
       'Correct its name, declare it, or remove it.',
     ],
     WithoutData: [
-      'A failover has started an application from an incomplete copy, or without any, because no claim was protected.',
+      'A failover has started an application from an incomplete or old copy, or without any. The action fails, unless the loss is accepted or the run is an Emergency.',
       'The old primary keeps its volumes. Run `drover placement describe` on the applications that the message names.',
     ],
     NotAllMoved: [

@@ -35,6 +35,7 @@ function toStep(item: Item, place: Pick<ViewStep, 'id' | 'parent' | 'level' | 'n
     phase,
     tone:
       (phase === 'Skipped' && NOTABLE_SKIPS.has(reason)) ||
+      (phase === 'Succeeded' && reason === 'WithoutData') ||
       [
         'NoEvidence',
         'OtherPod',
@@ -43,7 +44,6 @@ function toStep(item: Item, place: Pick<ViewStep, 'id' | 'parent' | 'level' | 'n
         'KeptVariable',
         'DestroysResource',
         'LastAppliedConfiguration',
-        'WithoutData',
       ].includes(reason ?? '')
         ? 'warning'
         : toneOfPhase(phase),

@@ -44,7 +44,9 @@ export const placementLoss: SystemScenario = {
     await failOver(cli, 'west', '--watch', '--until', 'Completed');
     await waitForReason(cli, 'CopyAtRisk', 'Incomplete');
     await west.updateSettings({ viewDead: true });
-    await failOver(cli, 'east', '--watch');
+    // Since 0.5.0, a watch of this failover exits with 1.
+    await failOver(cli, 'east');
+    await cli.waitFor('.status.progression', 'Cleaning Up', 'drplacementcontrol/app', ...IN_NAMESPACE);
     await west.updateSettings({ viewDead: false });
     await waitForReason(cli, 'Stuck', 'SourceStillPrimary');
   },

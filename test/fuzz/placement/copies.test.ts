@@ -196,12 +196,16 @@ describe('a failover that went on from an incomplete copy [P29.3]', () => {
     expect(summarizePlacement(driver.world).primaries).toEqual(['east', 'west']);
   });
 
-  it.each(['skip', 'abandon'])('releases it after %s', async (how) => {
+  it('releases it after a skip, but not after an abandon', async () => {
     const driver = await failedBackFromDeadWest();
-    if (how === 'skip') skip(driver, 'F8');
-    else sendRequest(driver, { verb: 'abandon', what: 'west' });
+    sendRequest(driver, { verb: 'abandon', what: 'west' });
+    await reconcileFor(driver);
+    expect(driver.events.join('\n')).toMatch(/DRPCResolveRefused: .*west has data that east lacks/);
+    expect([driver.world.overwritten, driver.world.plans.at(-1)?.loss]).toEqual([[], 'Pending']);
+    skip(driver, 'F8');
     await reconcileFor(driver);
     expect(summarizePlacement(driver.world)).toEqual(healthyOn('east'));
+    expect(driver.world.plans.at(-1)?.loss).toBe('Accepted');
   });
 
   it('releases it if it then reports a sync that had completed unseen', async () => {
@@ -351,11 +355,83 @@ describe('an old copy [P29.2]', () => {
     return driver;
   }
 
-  it('is named by a failover, which goes on', async () => {
+  it('holds a failover until the sync, so that it loses none of those writes', async () => {
     const driver = await withOldCopy();
+    const { world } = driver;
     driver.setSpec(failoverSpec('west'));
+    await reconcileFor(driver, 20);
+    expect([stuckOf(driver), summarizePlacement(world)]).toEqual(['F1 CopyOld', healthyOn('east')]);
+    const written = [...world.clusters.east.lines];
+    world.isLinkDown = false;
     await runUntilStable(driver);
-    expect(driver.events.join('\n')).toMatch(/CopyOld: .* the copy on west is 4m\w* old/);
+    expect(summarizePlacement(world)).toEqual(healthyOn('west'));
+    expect(world.clusters.west.lines).toEqual(expect.arrayContaining(written));
+  });
+
+  async function failedOverToOldCopy(how = 'is dead') {
+    const driver = await withOldCopy();
+    const { world } = driver;
+    await runUntilStable(driver);
+    const written = [...world.clusters.east.lines];
+    world.clusters.east.alive = how !== 'is dead';
+    driver.setSpec(failoverSpec('west'));
+    if (how !== 'is dead') world.emergency = world.generation;
+    await reconcileFor(driver, 20);
+    expect(world.clusters.west.workload).toBe(true);
+    world.clusters.east.alive = true;
+    world.isLinkDown = false;
+    await reconcileFor(driver);
+    return { driver, world, written };
+  }
+
+  it.each(['is dead', 'is left in an Emergency'])(
+    'keeps a source that %s until the loss is accepted',
+    async (how) => {
+      const { driver, world, written } = await failedOverToOldCopy(how);
+      expect(stuckOf(driver)).toBe('F8 SourceStillPrimary');
+      expect(world.clusters.east.lines).toEqual(expect.arrayContaining(written));
+      sendRequest(driver, { verb: 'acceptLoss', generation: world.generation });
+      await runUntilStable(driver);
+      expect(summarizePlacement(world)).toEqual(healthyOn('west'));
+    },
+  );
+
+  it('keeps both clusters however often that failover is reversed [P29.3]', async () => {
+    const { driver, world, written } = await failedOverToOldCopy();
+    const writtenOnWest = [...world.clusters.west.lines];
+    for (const to of ['east', 'west', 'east'] as const) {
+      driver.setSpec(failoverSpec(to));
+      await reconcileFor(driver);
+      expect([stuckOf(driver), world.decision.current]).toEqual(['F8 SourceStillPrimary', to]);
+    }
+    expect(world.clusters.east.lines).toEqual(expect.arrayContaining(written));
+    expect(world.clusters.west.lines).toEqual(expect.arrayContaining(writtenOnWest));
+  });
+
+  it.each([0, 3])('is not believed from a silent view, after %i idle reads [P29.1]', async (reads) => {
+    const driver = await driverAfter();
+    const { world } = driver;
+    world.clusters.east.alive = false;
+    driver.beforeEffect = () => {
+      tick(world);
+      world.clusters.east.available = true;
+    };
+    Object.assign(world, { intervalMs: 60_000, now: world.now + 240_000 });
+    await reconcileFor(driver, reads);
+    driver.setSpec(failoverSpec('west'));
+    await reconcileFor(driver, 20);
+    expect([world.works.east?.replicationState, world.plans.at(-1)?.loss]).toEqual(['secondary', undefined]);
+    expect(driver.events.join()).not.toContain('CopyOld');
+  });
+
+  it('does not hold a failover that release 0.4.0 began', async () => {
+    const driver = await withOldCopy();
+    const { effects } = driver.placement;
+    effects.isPatched = (id) => id !== 'placement-holds-known-loss';
+    driver.setSpec(failoverSpec('west'));
+    await driver.until('F5', () => driver.step() === 'F5');
+    effects.isPatched = () => true;
+    await runUntilStable(driver);
     expect(summarizePlacement(driver.world)).toEqual(healthyOn('west'));
   });
 
@@ -382,6 +458,53 @@ describe('an old copy [P29.2]', () => {
   });
 });
 
+describe('an application without a protected claim [P18.2] [P29.2]', () => {
+  async function requestFailover(disturb: (world: PlacementDriver['world']) => unknown = () => undefined) {
+    const driver = await driverAfter();
+    driver.world.hasNoClaims = true;
+    await runUntilStable(driver);
+    disturb(driver.world);
+    driver.setSpec(failoverSpec('west'));
+    await reconcileFor(driver, 30);
+    return driver;
+  }
+
+  it('stays on a healthy primary, until it declares that it has no data', async () => {
+    const driver = await requestFailover();
+    expect([stuckOf(driver), summarizePlacement(driver.world)]).toEqual([
+      'F1 NoClaimsProtected',
+      healthyOn('east'),
+    ]);
+    driver.world.facts = { hasNoData: true };
+    await runUntilStable(driver);
+    driver.setSpec(relocateSpec('east'));
+    await runUntilStable(driver);
+    expect(driver.world.plans.filter(({ done }) => done).map(({ target }) => target)).toEqual([
+      'east',
+      'west',
+      'east',
+    ]);
+  });
+
+  it('leaves a dead primary at once, with a loss that is still to be accepted', async () => {
+    const { world } = await requestFailover(({ clusters }) => (clusters.east.alive = false));
+    expect(world.decision).toMatchObject({ current: 'west', retained: ['east'] });
+    expect(world.plans.at(-1)?.loss).toBe('Pending');
+  });
+});
+
+it("keeps the peer's copy in a failover to the primary, so that the next one need not wait [P29.7]", async () => {
+  const driver = await driverAfter();
+  const { world } = driver;
+  world.isLinkDown = true;
+  driver.setSpec(failoverSpec('east'));
+  await runUntilStable(driver);
+  expect(world.clusters.west.resyncing).toBe(false);
+  driver.setSpec(failoverSpec('west'));
+  await runUntilStable(driver);
+  expect([summarizePlacement(world), world.overwritten]).toEqual([healthyOn('west'), []]);
+});
+
 const HISTORIES = Number(process.env.DROVER_MODEL_CASES ?? 60);
 
 it(`never discards the only whole copy by itself, in ${HISTORIES} histories [P29.3]`, async () => {
@@ -400,12 +523,7 @@ it(`never discards the only whole copy by itself, in ${HISTORIES} histories [P29
       () => (driver.setSpec(failoverSpec(pick(CLUSTERS))), (world.emergency = world.generation)),
       () => driver.setSpec(relocateSpec(pick(CLUSTERS))),
       () => driver.restart(),
-      () => {
-        // At SourceStillPrimary, this would accept the loss.
-        const { running } = driver.placement.state;
-        if (running?.record.copy === undefined)
-          sendRequest(driver, { verb: 'abandon', what: pick(CLUSTERS) });
-      },
+      () => sendRequest(driver, { verb: 'abandon', what: pick(CLUSTERS) }),
       async () => {
         const { spec } = world;
         driver.setSpec(testFailoverSpec(pick(CLUSTERS)));

@@ -167,14 +167,18 @@ export class PlacementHistory {
     return entry?.kind === 'refused' ? entry.message : undefined;
   }
 
-  /** `drover placement abandon --from`, which warns of a loss only if the cluster has the only whole copy. */
+  /** `drover placement abandon --from`, after the acceptance that a cluster with the only whole copy needs. */
   abandonCluster(name: ModelClusterName): void {
-    const { running } = this.driver.placement.state;
-    const hasWholeCopy = running?.record.copy?.kind === 'Incomplete';
-    // The user does not give up the only whole copy while failing back to it.
-    if (!awaitsCluster(this.readControl(), name) || (hasWholeCopy && running.isBack)) return;
+    const { driver } = this;
+    if (!awaitsCluster(this.readControl(), name)) return;
+    const { record, isBack } = driver.placement.state.running ?? {};
+    if (record?.loss === 'Pending' && record.target !== name) {
+      if (isBack === true) this.request(failoverSpec(record.target as ModelClusterName));
+      this.note('accept the loss');
+      this.hasAcceptedLoss = true;
+      sendRequest(driver, { verb: 'acceptLoss', generation: record.generation });
+    }
     this.note(`abandon ${name}`);
-    this.hasAcceptedLoss ||= hasWholeCopy;
     this.abandoned.add(name);
     if (name !== this.silentPrimary) this.silentPrimary = undefined;
     sendRequest(this.driver, { verb: 'abandon', what: name });

@@ -11,6 +11,7 @@ import type {
   VolSyncFacts,
   VrgFacts,
   VrgWant,
+  DrpcFacts,
 } from '../../../workflows/placement/contract/observation.js';
 import { RECORDED_ANNOTATIONS } from '../../../workflows/placement/moves/plan.js';
 import { parseAwaitedClaims } from '../../../api/placement/awaited-claims.js';
@@ -105,6 +106,10 @@ export interface PlacementWorld {
   /** The storage link carries nothing, so that resyncs and syncs stall. */
   isLinkDown?: boolean;
   intervalMs?: number;
+  /** The selector matches no claim. */
+  hasNoClaims?: true;
+  /** What the worker reads from the annotations and field managers of the object. */
+  facts?: Partial<DrpcFacts>;
   /** The generation that an Emergency run has requested. */
   emergency?: number;
   /** The clusters whose whole copy was overwritten while the other's was incomplete. */
@@ -426,7 +431,8 @@ function answerFor(
   const isFresh = fresh === 'both' || fresh.includes(name);
   if (isFresh) refreshView(world, name);
   const { view } = cluster;
-  const last = view?.vrg === undefined ? {} : { last: toVrgFacts(view.vrg, cluster) };
+  const factsOf = (vrg: Vrg): VrgFacts => ({ ...toVrgFacts(vrg, cluster), hasNoClaims: world.hasNoClaims });
+  const last = view?.vrg === undefined ? {} : { last: factsOf(view.vrg) };
   if (!cluster.available) return { kind: 'Unknown', reason: 'NotAvailable', message: 'unavailable', ...last };
   if (isFresh && !cluster.alive)
     return { kind: 'Unknown', reason: 'NoAnswer', message: 'no answer', ...last };
@@ -436,7 +442,7 @@ function answerFor(
   const token = awaited[name];
   const hasAwaitedToken =
     token !== undefined && token !== '' && compareFencingTokens(view.vrg.token, token) >= 0;
-  return { kind: 'Found', fresh: isFresh || hasAwaitedToken, vrg: toVrgFacts(view.vrg, cluster), at };
+  return { kind: 'Found', fresh: isFresh || hasAwaitedToken, vrg: factsOf(view.vrg), at };
 }
 
 export function observe(
@@ -471,6 +477,7 @@ function readHubFacts(
       conditions: {},
       awaitedClaims: parseAwaitedClaims(a[PLACEMENT_ANNOTATIONS.claims]),
       ...world.status,
+      ...world.facts,
       ...(world.emergency === generation && { isEmergency: true }),
       ...(a[RECORDED_ANNOTATIONS.plan] !== undefined && { plan: a[RECORDED_ANNOTATIONS.plan] }),
       ...(a[RECORDED_ANNOTATIONS.lastAction] !== undefined && {

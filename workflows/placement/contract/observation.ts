@@ -192,6 +192,8 @@ export interface DrpcFacts {
   protectsClaims?: boolean;
   /** An Emergency run has requested this generation. */
   isEmergency?: true;
+  /** The application has declared that it needs no volume (P18.2). */
+  hasNoData?: true;
   conditions: Partial<Record<'Available' | 'PeerReady', { status: string; reason: string }>>;
 }
 

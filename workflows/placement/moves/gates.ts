@@ -20,10 +20,11 @@ import {
   describeClusterAnswer,
   vrgWorkOf,
   describeNoClaims,
+  lacksClaims,
 } from '../facts.js';
 import { checkStoredClaims, isLossAccepted } from '../claims.js';
 import { describeMissingDestinations } from '../volsync.js';
-import { targetCopyOf } from '../../../api/placement/recorded-copy.js';
+import { leavesWholeCopy } from '../../../api/placement/recorded-copy.js';
 import { assessPeerCopy } from '../../../api/placement/peer-copy.js';
 
 export const GATES = {
@@ -52,10 +53,10 @@ export const GATES = {
     evaluate: (context) => (isMetro(context) ? oldIsFenced(context) : OK),
   },
   wholeCopyIsSpare: {
-    description: 'the loss is accepted, if {target} started from an incomplete copy (P29.3)',
+    description: 'the loss is accepted, if {target} started from an incomplete or old copy (P29.3)',
     reads: ['old'],
     freshReads: [],
-    appliesTo: ({ record }) => targetCopyOf(record)?.kind === 'Incomplete',
+    appliesTo: ({ record }) => leavesWholeCopy(record),
     evaluate: (context) => {
       const { plan, state, obs } = context;
       const old = clusterForRole(plan, 'old');
@@ -147,15 +148,14 @@ function checkTargetHasClaims(context: PlacementCheckContext): PlacementCheckRes
   const { plan, obs } = context;
   const { target } = plan.record;
   const old = clusterForRole(plan, 'old');
-  const isAtRisk =
-    foundVrgOf(obs, target)?.vrg.hasNoClaims === true && obs.hub.decision.retained.includes(old);
+  const isAtRisk = lacksClaims(obs, target) && obs.hub.decision.retained.includes(old);
   if (!isAtRisk || isSkipped(context, 'F9')) return OK;
   return { ok: false, reason: 'NoClaimsProtected', cluster: old, seen: describeNoClaims(obs, target) };
 }
 
 /** The plan may have begun with an old view of a source that was too busy to answer, or down. */
 function hadSyncedBeforePlan({ plan, obs }: PlacementCheckContext): boolean {
-  const { home, target, before, startedAt } = plan.record;
+  const { home, target, before, startedAt, copy: found } = plan.record;
   const vrg = foundVrgOf(obs, home)?.vrg;
   if (plan.sequence !== 'failover' || vrg?.replicationState !== 'primary') return false;
   const copy = assessPeerCopy({
@@ -166,5 +166,6 @@ function hadSyncedBeforePlan({ plan, obs }: PlacementCheckContext): boolean {
     origin: before.copyOrigin,
   });
   // VolSync keeps syncing after the target has restored its snapshots.
-  return copy.kind === 'Current' && Date.parse(copy.lastSync ?? '') < Date.parse(startedAt);
+  const syncedAt = copy.kind === 'Current' ? Date.parse(copy.lastSync ?? '') : NaN;
+  return syncedAt < Date.parse(startedAt) && (found?.kind !== 'Old' || syncedAt > Date.parse(found.lastSync));
 }

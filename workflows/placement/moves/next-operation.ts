@@ -154,10 +154,9 @@ function expand(context: PlacementCheckContext, write: StepWrite): PlanOperation
       return { kind: 'write', mutation: { kind: 'namespace', cluster: clusterForRole(plan, write.on) } };
     case 'vrg': {
       const cluster = clusterForRole(plan, write.on);
-      return {
-        kind: 'write',
-        mutation: { kind: 'vrg', cluster, want: wantOf(context, cluster, write.want) },
-      };
+      // The action Failover would make the peer discard its copy and sync again (P4.4e).
+      const want = plan.record.keepsCopy ? lastWant(context, cluster) : wantOf(context, cluster, write.want);
+      return { kind: 'write', mutation: { kind: 'vrg', cluster, want } };
     }
     case 'refresh': {
       const cluster = clusterForRole(plan, write.on);

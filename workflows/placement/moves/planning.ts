@@ -17,7 +17,7 @@ import { goDuration } from '../status/waits.js';
 import { isFailoverSkipped } from '../requests/request-gates.js';
 import { cleanupClusterOf } from '../../../api/placement/situation.js';
 import { findCopyOrigin, isCopySkipped } from '../requests/copy-gate.js';
-import { describePeerCopy, type PeerCopy } from '../../../api/placement/peer-copy.js';
+import { describePeerCopy, type PeerCopy, lacksData } from '../../../api/placement/peer-copy.js';
 import { targetCopyOf } from '../../../api/placement/recorded-copy.js';
 import { warningEvent } from '../../../api/core/warning.js';
 
@@ -38,6 +38,7 @@ interface NewPlan {
   intent: PlacementIntent;
   home: string;
   copy?: PeerCopy | undefined;
+  keepsCopy?: true | undefined;
 }
 
 /**
@@ -45,7 +46,7 @@ interface NewPlan {
  */
 export async function beginPlan(
   placement: PlacementContext,
-  { sequence, intent, home, copy }: NewPlan,
+  { sequence, intent, home, copy, keepsCopy }: NewPlan,
 ): Promise<void> {
   const { state, effects } = placement;
   const { running } = state;
@@ -70,6 +71,8 @@ export async function beginPlan(
           ? { ...beforeOf(placement, before.shown), ...(copyOrigin && { copyOrigin }) }
           : running.record.before,
       ...(copy && { copy }),
+      loss: sequence === 'failover' ? findLossState(placement, intent, copy) : undefined,
+      keepsCopy,
     },
     sequence,
     index: 0,
@@ -93,6 +96,16 @@ export async function beginPlan(
   enterStep(placement, atStep(plan, 0, now));
   // Only now is the source known, and it may not answer again.
   if (placement.obs !== undefined) observeProtectedClaims({ state, obs: placement.obs });
+}
+
+function findLossState(
+  { state, effects }: PlacementContext,
+  { to, generation }: PlacementIntent,
+  copy: PeerCopy | undefined,
+): RecordedPlan['loss'] {
+  if (copy?.cluster !== to || !lacksData(copy) || !effects.isPatched('placement-holds-known-loss'))
+    return undefined;
+  return state.lossAcceptedFor === generation || isCopySkipped(state, generation) ? 'Accepted' : 'Pending';
 }
 
 const precedesDeletion = ({ effects }: PlacementContext): boolean =>

@@ -1,13 +1,14 @@
 /** The part of F1 and R1 that asks whether the target's copy is usable (P29.2). Pure. */
-import { assessPeerCopy, describePeerCopy, withoutAge } from '../../../api/placement/peer-copy.js';
+import { assessPeerCopy, describePeerCopy, withoutAge, lacksData } from '../../../api/placement/peer-copy.js';
 import type { CopyEvidence, CopyOrigin, PeerCopy } from '../../../api/placement/peer-copy.js';
 import { parseRecordedPlan } from '../../../api/placement/recorded-plan.js';
 import { lastVrgOf, type PlacementObservation } from '../contract/observation.js';
-import { clusterAnswerOf, hasFinalSyncFlag, isVrgPrimary, isVrgReady } from '../facts.js';
+import { clusterAnswerOf, hasFinalSyncFlag, isVrgPrimary, isVrgReady, otherClusterOf } from '../facts.js';
 import type { PlacementIntent, PlacementState } from '../state.js';
 import { decidedOn } from '../moves/plan.js';
 import { copyOriginOf } from '../../../api/placement/recorded-copy.js';
 import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
+import type { PlacementContext } from '../context-types.js';
 
 type Known = { state: PlacementState; obs: PlacementObservation | undefined };
 
@@ -34,7 +35,7 @@ function findReport(obs: PlacementObservation, source: string): CopyEvidence['re
 }
 
 const collectEvidence = (
-  { obs }: PlacementRequestContext,
+  { obs }: { obs: PlacementObservation },
   source: string,
   cluster: string,
 ): CopyEvidence => ({
@@ -43,23 +44,65 @@ const collectEvidence = (
   report: findReport(obs, source),
   answeredAt: clusterAnswerOf(obs, source).kind === 'Found' ? Date.parse(obs.at) : undefined,
   origin: undefined,
+  hasNoData: obs.hub.drpc?.hasNoData,
 });
+
+/** What the view of the primary shows. Undefined without an answer. */
+function assessViewedCopy(state: PlacementState, obs: PlacementObservation): PeerCopy | undefined {
+  const { home, clusters } = state;
+  if (home === undefined || clusters === undefined || clusterAnswerOf(obs, home).kind !== 'Found')
+    return undefined;
+  return assessPeerCopy({
+    ...collectEvidence({ obs }, home, otherClusterOf(clusters, home)),
+    origin: findCopyOrigin({ state, obs }, home),
+  });
+}
+
+const isConfirmedOld = ({ oldCopy }: PlacementState, copy: PeerCopy): boolean =>
+  (copy.kind === 'Old' || copy.kind === 'Unknown') &&
+  oldCopy?.cluster === copy.cluster &&
+  Date.parse(copy.lastSync ?? oldCopy.lastSync) === Date.parse(oldCopy.lastSync);
+
+/** The view of a silent agent ages too, so only a fresh read shows that a copy is old (P29.1). */
+export function observeCopyAge(
+  state: PlacementState,
+  obs: PlacementObservation,
+  fresh: readonly string[],
+): void {
+  const copy = assessViewedCopy(state, obs);
+  if (copy?.kind === 'Old' && fresh.includes(state.home ?? ''))
+    state.oldCopy = { cluster: copy.cluster, lastSync: copy.lastSync };
+  else if (copy !== undefined && !isConfirmedOld(state, copy)) delete state.oldCopy;
+}
+
+/** Whether an idle placement should ask its primary now, because a failover may find it dead. */
+export function mustConfirmCopyAge({ state, obs, effects }: PlacementContext): boolean {
+  const copy = obs && state.running === undefined ? assessViewedCopy(state, obs) : undefined;
+  return (
+    copy?.kind === 'Old' && !isConfirmedOld(state, copy) && effects.isPatched('placement-holds-known-loss')
+  );
+}
 
 /** A target that is still primary has its own data, but nothing that was written since the application left it. */
 function assessPrimaryTarget(context: PlacementRequestContext, source: string, cluster: string): PeerCopy {
   const { running, last, home } = context.state;
   // An abandoned cluster is still primary when it returns.
   const record = running?.record ?? (last?.done === 'Abandoned' ? last : undefined);
-  // Either the target started from an incomplete copy, or this is the way back from one.
-  if (record?.copy?.kind === 'Incomplete') return record.copy;
   const hasLeft = (record?.target ?? home) === source && context.obs.hub.decision.current === source;
+  const left = record?.copy;
+  // After a failover to an old copy, each cluster has writes that the other lacks.
+  if (
+    left?.kind === 'Incomplete'
+      ? left.hasDiverged
+      : left?.kind === 'Old' && record?.loss === 'Pending' && hasLeft
+  )
+    return { cluster, kind: 'Incomplete', cause: 'failover', hasDiverged: true };
+  // Either the target started from an incomplete copy, or this is the way back from one.
+  if (left?.kind === 'Incomplete') return left;
   const { report, intervalMs } = collectEvidence(context, source, cluster);
-  return hasLeft &&
-    intervalMs !== undefined &&
-    report?.hasClaims !== false &&
-    record?.copy?.kind !== 'NoClaims'
+  return hasLeft && intervalMs !== undefined && report?.hasClaims !== false && left?.kind !== 'NoClaims'
     ? { cluster, kind: 'Incomplete', cause: 'failover' }
-    : (record?.copy ?? { cluster, kind: 'Current' });
+    : (left ?? { cluster, kind: 'Current' });
 }
 
 function assessTargetCopy(
@@ -106,12 +149,32 @@ export const isCopySkipped = ({ heldCopy }: PlacementState, generation: number):
  * Whether a relocation that skipped R1 is stopping `source`. A demoted source cannot become primary again before its
  * peer has received its data (P4.4c), so a failover from it has no way back.
  */
-const isLeavingWholeCopy = ({ running }: PlacementState, source: string): boolean =>
+const isLeavingWholeCopy = (
+  { state: { running }, holdsKnownLoss }: PlacementRequestContext,
+  source: string,
+): boolean =>
   running?.sequence === 'relocate' &&
   running.record.home === source &&
-  running.record.copy?.kind === 'Incomplete';
+  (running.record.copy?.kind === 'Incomplete' || (running.record.copy?.kind === 'Old' && holdsKnownLoss()));
 
-/** F1: a source that can still complete the copy is worth more than the incomplete one. */
+/** Without an answer, a copy is old only if its source has confirmed that earlier. */
+function findFailoverCopy(
+  context: PlacementRequestContext,
+  source: string,
+  intent: PlacementIntent,
+): PeerCopy | undefined {
+  const { state, obs } = context;
+  const copy = findDoubtfulCopy(context, source, intent);
+  if (copy === undefined || clusterAnswerOf(obs, source).kind === 'Found') return copy;
+  const { oldCopy, heldCopy } = state;
+  if (oldCopy !== undefined && isConfirmedOld(state, copy) && context.holdsKnownLoss())
+    return { ...oldCopy, kind: 'Old' };
+  return copy.kind === 'Old' && copy === heldCopy?.copy && state.running?.record.copy?.kind !== 'Old'
+    ? { cluster: copy.cluster, kind: 'Unknown', lastSync: copy.lastSync }
+    : copy;
+}
+
+/** F1: a source that still has all the data is worth more than a copy that lacks some. */
 export function checkFailoverCopy(
   context: PlacementRequestContext,
   source: string,
@@ -119,31 +182,34 @@ export function checkFailoverCopy(
 ): RequestGateResult {
   const { state, obs } = context;
   const { generation, to } = intent;
-  const copy = findDoubtfulCopy(context, source, intent);
-  const answer = clusterAnswerOf(obs, source);
-  const isLeaving = isLeavingWholeCopy(state, source);
-  const isServing =
-    obs.hub.decision.current === source && !hasFinalSyncFlag(obs, source) && isVrgPrimary(answer);
-  const mayWait =
-    copy?.kind === 'Incomplete' &&
-    copy.cluster === to &&
+  const copy = findFailoverCopy(context, source, intent);
+  const isAtStake =
+    copy?.cluster === to &&
+    lacksData(copy) &&
     state.running?.isBack !== true &&
-    obs.hub.drpc?.isEmergency !== true &&
     state.lossAcceptedFor !== generation &&
     !isCopySkipped(state, generation) &&
-    (isServing || isLeaving);
-  if (!mayWait) return { ok: true, copy };
+    (copy.kind === 'Incomplete' || context.holdsKnownLoss());
+  if (!isAtStake) return { ok: true, copy };
+  const answer = clusterAnswerOf(obs, source);
+  const isLeaving = isLeavingWholeCopy(context, source);
+  const isServing =
+    obs.hub.decision.current === source && !hasFinalSyncFlag(obs, source) && isVrgPrimary(answer);
+  const mayWait = obs.hub.drpc?.isEmergency !== true && (isServing || isLeaving);
   const wait = {
     ok: false,
-    reason: 'CopyIncomplete',
+    reason:
+      copy.kind === 'Old' ? 'CopyOld' : copy.kind === 'NoClaims' ? 'NoClaimsProtected' : 'CopyIncomplete',
     cluster: source,
-    seen: describePeerCopy(copy),
+    seen: describePeerCopy(withoutAge(copy)),
     copy,
   } as const;
-  // The view of a cluster that has just failed still shows a healthy primary.
-  if (state.heldCopy?.generation !== generation) return { ...wait, asksSource: true };
+  // The view of a cluster that has just failed still shows a healthy primary, whose copy grows old.
+  const mayBeStale = copy.kind === 'Old' && answer.kind === 'Found' && !isConfirmedOld(state, copy);
+  if ((mayWait || mayBeStale) && state.heldCopy?.generation !== generation)
+    return { ...wait, asksSource: true };
   const responds = isLeaving ? answer.kind === 'Found' && answer.fresh : isVrgReady(answer);
-  return responds ? wait : { ok: true, copy };
+  return mayWait && responds ? wait : { ok: true, copy };
 }
 
 /** R1: without replication, the final sync would keep the application stopped. */

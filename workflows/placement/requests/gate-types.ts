@@ -13,6 +13,10 @@ export interface PlacementRequestContext {
   retiring: boolean;
   /** False while a history from before P29 is replayed. */
   checksCopy: () => boolean;
+  /** False while a history is replayed in which only an incomplete copy held a failover. */
+  holdsKnownLoss: () => boolean;
+  /** False while a history from before P29.7 is replayed. */
+  keepsIdleCopy: () => boolean;
   /** False while a history from before P9.4 is replayed. */
   leavesLostSource: () => boolean;
   /** False while a history is replayed in which an adopted failover was always dropped. */

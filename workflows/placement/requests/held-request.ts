@@ -5,6 +5,8 @@ import type { PlacementIntent, PlacementState } from '../state.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { isDeletionInEffect } from './deletion-gate.js';
 import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
+import { PLACEMENT_ANNOTATIONS } from '../../../api/placement/names.js';
+import type { PeerCopy } from '../../../api/placement/peer-copy.js';
 
 export const buildRequestContext = (
   placement: PlacementContext,
@@ -15,6 +17,8 @@ export const buildRequestContext = (
   obs,
   retiring: isDeletionInEffect(placement),
   checksCopy: () => placement.effects.isPatched('placement-checks-copy'),
+  holdsKnownLoss: () => placement.effects.isPatched('placement-holds-known-loss'),
+  keepsIdleCopy: () => placement.effects.isPatched('placement-keeps-idle-copy'),
   leavesLostSource: () => placement.effects.isPatched('placement-leaves-lost-source'),
   cleansUpFirst: () => placement.effects.isPatched('placement-cleans-up-first'),
   refusesStoppedHome: () => placement.effects.isPatched('placement-refuses-stopped-home'),
@@ -28,13 +32,16 @@ export function noteHeldCopy(state: PlacementState, generation: number, { copy }
 function adviseOnCopy(
   { state, name: { name, namespace } }: PlacementContext,
   source: string,
-  to: string,
+  { cluster: to, kind }: PeerCopy,
 ): string {
+  const accept = `\`drover placement failover ${name} ${to} --accept-loss -n ${namespace}\``;
+  if (kind === 'NoClaims')
+    return `label the claims on ${source} to match spec.pvcSelector or, if the application has no data, run \`kubectl annotate drpc ${name} ${PLACEMENT_ANNOTATIONS.noData}=true -n ${namespace}\`. ${accept} starts it without its data`;
   const lossless =
     state.running?.sequence === 'relocate'
       ? `repair the replication from ${source}, and the running relocation ends without a loss`
       : `${source} is healthy, so wait for the sync, or move without a loss: \`drover placement relocate ${name} ${to} -n ${namespace}\``;
-  return `${lossless}. \`drover placement failover ${name} ${to} --accept-loss -n ${namespace}\` starts from the incomplete copy, and discards the whole one`;
+  return `${lossless}. ${accept} starts from the ${kind.toLowerCase()} copy, and discards the whole one`;
 }
 
 /** Whether a failover to `to` would leave the target of a relocation that does not serve the application now (P9.5). */
@@ -71,7 +78,7 @@ export function noteHeldRequest(
     claims,
     since: same?.since ?? effects.now(),
     ...(same?.told !== undefined && { told: same.told }),
-    ...(copy !== undefined && action === 'Failover' && { advice: adviseOnCopy(placement, cluster, to) }),
+    ...(copy !== undefined && action === 'Failover' && { advice: adviseOnCopy(placement, cluster, copy) }),
     ...(reason === 'SourceRecovered' && {
       advice: `to stay, run \`drover placement relocate ${name.name} ${cluster} -n ${name.namespace}\`; to leave without a loss, relocate to ${to}; \`drover placement failover ${name.name} ${to} --accept-loss -n ${name.namespace}\` loses the writes since the last sync`,
     }),

@@ -39,6 +39,19 @@ export async function handlePlacementManualRequest(
   if (request.verb === 'abandon') await abandon(placement, request.what);
   else if (request.verb === 'acceptLoss') state.lossAcceptedFor = request.generation;
   else retryOrSkip(placement, request);
+  await recordAcceptedLoss(placement);
+}
+
+/** Commands and plan actions read the acceptance from the recorded plan (P29.5). */
+async function recordAcceptedLoss(placement: PlacementContext): Promise<void> {
+  const { state } = placement;
+  const { running } = state;
+  if (running?.record.loss !== 'Pending') return;
+  const isSkipped = running.skipped.some((step) => outlineOf(step).cleansOldPrimary !== undefined);
+  if (!isSkipped && state.lossAcceptedFor !== running.record.generation) return;
+  const record = { ...running.record, loss: 'Accepted' as const };
+  state.running = { ...running, record };
+  await recordPlacementAnnotations(placement, { [RECORDED_ANNOTATIONS.plan]: JSON.stringify(record) });
 }
 
 function describeRequest(request: PlacementResolveRequest): string {
@@ -63,6 +76,8 @@ export function validatePlacementManualRequest(
     }
     if (clusters?.includes(request.what) !== true)
       return `"${request.what}" is not one of the placement's clusters: ${clusters?.join(', ') ?? 'none known'}`;
+    if (running?.record.loss === 'Pending' && running.record.target !== request.what)
+      return `${request.what} has data that ${running.record.target} lacks; to give it up, first repeat the failover to ${running.record.target} with --accept-loss`;
     return isDeleting || isCleaningUp(state, request.what)
       ? undefined
       : `${request.what} can be abandoned only during its cleanup or while the placement is being deleted`;
@@ -131,7 +146,8 @@ function retryOrSkip(
     return;
   }
   const isGate = step === REQUEST_GATES.failover || step === REQUEST_GATES.relocate;
-  if (isGate && state.heldCopy?.generation === state.observed && stuck?.reason !== 'NoClaimsProtected') {
+  const isForClaims = step === REQUEST_GATES.relocate && stuck?.reason === 'NoClaimsProtected';
+  if (isGate && state.heldCopy?.generation === state.observed && !isForClaims) {
     state.heldCopy.isSkipped = true;
     if (step === REQUEST_GATES.relocate) return;
   }
@@ -163,8 +179,9 @@ async function abandon(placement: PlacementContext, what: string): Promise<void>
   if (!isCleaningUp(state, what)) return;
   // A failback that waits for the cluster has made its manifest primary again.
   const isSpare =
-    state.written[what]?.replicationState === 'primary' && running?.record.copy?.kind !== 'Incomplete';
-  // Abandoning gives up the whole copy too. Without this manifest, the cluster would stay primary if it returned.
+    state.written[what]?.replicationState === 'primary' &&
+    (running?.record.copy?.kind !== 'Incomplete' || effects.isPatched('placement-holds-known-loss'));
+  // Without this manifest, the cluster would stay primary if it returned.
   if (
     state.stuck?.reason === 'SourceStillPrimary' ||
     (isSpare && effects.isPatched('placement-demotes-abandoned'))

@@ -10,6 +10,7 @@ import {
   describeDeletingWork,
   describeNoClaims,
   vrgWorkOf,
+  lacksClaims,
 } from '../facts.js';
 import { checkStoredClaims } from '../claims.js';
 import { clustersWithWorkload } from '../moves/plan.js';
@@ -175,7 +176,7 @@ function relocateGate(
   if (obs.hub.policy?.isMetro === true && obs.hub.clusters[target]?.drCluster?.fenced === true)
     return refuse('TargetNotSecondary', target, `DRCluster ${target} is fenced`);
   // R3 deletes the claims that are not protected together with their only copy (P18.2).
-  if (sourceAnswer.vrg.hasNoClaims === true && state.relocatesWithoutClaims !== generation)
+  if (lacksClaims(obs, home) && state.relocatesWithoutClaims !== generation)
     return refuse('NoClaimsProtected', home, describeNoClaims(obs, home));
   const atRisk = checkStoredClaims({ state, obs }, generation);
   return atRisk === undefined
@@ -201,7 +202,8 @@ function testGate(
   if (vrg === undefined || answer.kind !== 'Found' || !answer.fresh)
     return refuse('ClusterUnreachable', describeClusterAnswer(answer));
   if (!isVrgPrimary(answer)) return refuse('DataNotProtected', describeClusterAnswer(answer));
-  if (!vrg.protected.ok) return refuse('DataNotProtected', vrg.protected.message);
+  const needsNoVolume = vrg.hasNoClaims === true && !lacksClaims(obs, home);
+  if (!vrg.protected.ok && !needsNoVolume) return refuse('DataNotProtected', vrg.protected.message);
   const seen = describeUntestableCopy(context, home, intent);
   return seen === undefined ? { ok: true } : refuse('DataNotProtected', seen);
 }

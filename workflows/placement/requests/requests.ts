@@ -23,6 +23,7 @@ export type PlacementRequestDecision =
       intent: PlacementIntent;
       home: string;
       copy?: PeerCopy | undefined;
+      keepsCopy?: true | undefined;
     }
   | { kind: 'drop' }
   | { kind: 'turn'; intent: PlacementIntent }
@@ -126,8 +127,10 @@ function decideWhileIdle(
     case 'Deploy':
       return { kind: 'begin', sequence: 'deploy', intent, home: intent.to };
     case 'Failover': {
-      if (intent.to === state.home)
-        return { kind: 'begin', sequence: 'failoverHome', intent, home: intent.to };
+      if (intent.to === state.home) {
+        const keepsCopy = hasIdlePeer(context, intent.to) || undefined;
+        return { kind: 'begin', sequence: 'failoverHome', intent, home: intent.to, keepsCopy };
+      }
       return beginIfGatePasses(
         context,
         intent,
@@ -145,6 +148,17 @@ function decideWhileIdle(
       return beginIfGatePasses(context, intent, 'relocate', findSourceCluster(context, intent.to));
     }
   }
+}
+
+/** Whether the peer has been a secondary since the application last ran there (P29.7). */
+function hasIdlePeer({ state, keepsIdleCopy }: PlacementRequestContext, home: string): boolean {
+  const peer = otherClusterOf(state.clusters ?? [home, home], home);
+  return (
+    state.last?.done !== 'Abandoned' &&
+    state.written[peer]?.replicationState === 'secondary' &&
+    state.placed[peer] === false &&
+    keepsIdleCopy()
+  );
 }
 
 /** Only the cleanup of a failover removes a retained decision, and that resumes only while no plan runs (P12.3). */

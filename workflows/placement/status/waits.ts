@@ -96,7 +96,7 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
   NoClaimsProtected: {
     means:
       'no PersistentVolumeClaim is protected, and the next step would delete the only copy of any unprotected one',
-    todo: 'if the application has volumes, label their claims to match spec.pvcSelector (at F9, copy their data from {cluster} instead); `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues and deletes the unprotected volumes on {cluster}',
+    todo: 'if the application has volumes, label their claims to match spec.pvcSelector (at F9, copy their data from {cluster} instead); if it has none, run `kubectl annotate drpc {name} dr.bkbcs.tencent.com/no-data=true -n {namespace}`; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues and deletes the unprotected volumes on {cluster}',
   },
   CopyIncomplete: {
     means: 'the primary has completed no sync since its deployment, the last failover or a test',
@@ -104,11 +104,12 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
   },
   CopyOld: {
     means:
-      'the last sync is more than three intervals old, so a relocation would stop the application and then wait',
+      'the last sync is more than three intervals old, so a failover would lose the writes since, and a relocation would stop the application and then wait',
     todo: 'check the storage replication from {cluster}; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` stops the application anyway, until its last writes are copied',
   },
   SourceStillPrimary: {
-    means: 'a failover started from an incomplete copy, and its cleanup would overwrite the only whole one',
+    means:
+      'a failover started from an incomplete or old copy, and its cleanup would overwrite the only whole one',
     todo: '`drover placement failover {name} {cluster} -n {namespace}` returns to the whole copy, and loses the writes since the failover; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` keeps the incomplete data, and overwrites {cluster}. Save what you need from the other side first',
   },
   SourceRecovered: {

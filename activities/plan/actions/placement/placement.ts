@@ -50,8 +50,10 @@ import {
   NOT_IN_A_DRILL,
   waitConditionOf,
   type PlacementHandler,
+  goesOnWithoutData,
 } from './settings.js';
-import { findFailoverRisk, lacksData } from '../../../../api/placement/copy-risk.js';
+import { findFailoverRisk, describeHeldLoss } from '../../../../api/placement/copy-risk.js';
+import { lacksData } from '../../../../api/placement/peer-copy.js';
 
 /** A shared watch may need a moment to show the version that caused a conflict. */
 const CONFLICT_PAUSE_MS = 200;
@@ -209,8 +211,12 @@ function toAttemptResult(moveAttempt: MoveAttempt, watched: PlacementWatchResult
   const outputs = outputsOf(moveAttempt, watched.control);
   switch (watched.kind) {
     case 'done': {
-      const { object, move } = moveAttempt;
+      const { attempt, object, move } = moveAttempt;
       const risk = findFailoverRisk(watched.control, move);
+      if (risk?.isHeld === true && !goesOnWithoutData(attempt)) {
+        const message = `${object.name} has started on ${move.cluster}, but ${risk.message}; ${describeHeldLoss(watched.control)}`;
+        return { kind: 'failed', reason: WITHOUT_DATA, message, outputs, effect: 'Done' };
+      }
       const plan = recordedPlanOf(watched.control);
       const loss = plan?.sequence === 'promote' ? describePromotion(plan) : risk?.message;
       const message = `${object.name} ${move.dryRun ? 'is being tested' : 'is running'} on ${move.cluster}`;

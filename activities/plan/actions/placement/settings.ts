@@ -37,3 +37,7 @@ export function buildMoveAnnotations(
 
 /** The reason of an action that has started an application without all its data (P29.5). */
 export const WITHOUT_DATA = 'WithoutData';
+
+/** Otherwise the action fails, so that no later stage sends clients to that application. */
+export const goesOnWithoutData = ({ action, task }: Attempt): boolean =>
+  action.placement?.acceptLoss === true || task.run.runMode === 'Emergency';

@@ -87,10 +87,12 @@ function addMoveCommand(
   else
     addSelection(command, TARGET).option(
       '--accept-loss',
-      `continue ${verb === 'failover' ? 'from an incomplete copy, and ' : ''}without the claims that the target cannot restore`,
+      `continue ${verb === 'failover' ? 'from an incomplete, old or missing copy, and ' : ''}without the claims that the target cannot restore`,
     );
   if (verb === 'failover')
-    command.option('--strict', 'watch, and exit with code 1 on warnings of missing data');
+    command
+      .option('--strict', 'watch, and exit with code 1 if data is missing, even if you accept that')
+      .option('--no-strict', 'with --watch: exit with code 0 although data is missing');
   if (verb === 'test') command.argument('<cluster>', TARGET);
   addWatchOptions(command)
     .addOption(untilOption())

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { startPlacementProgressPrinter } from './lines.js';
+import { startPlacementProgressPrinter, failsForMissingData } from './lines.js';
 
 it('prints the later messages of a step only if it takes long, and prints each line once [P10.4]', () => {
   vi.useFakeTimers();
@@ -22,4 +22,13 @@ it('prints the later messages of a step only if it takes long, and prints each l
     'R5: waiting; last seen: claim data is in use',
     '! VolumesInUse: R5: waiting; last seen: claim data is in use',
   ]);
+});
+
+it.each([
+  [{}, true],
+  [{ acceptLoss: true }, false],
+  [{ strict: false }, false],
+  [{ strict: true, acceptLoss: true }, true],
+])('with the flags %j, a held loss fails the command: %s [P29.5]', (flags, fails) => {
+  expect(failsForMissingData({ kind: 'Old', message: '', isHeld: true }, flags)).toBe(fails);
 });

@@ -1,4 +1,6 @@
 /** Output of `placement watch`. Prints each step once, and its later messages only if it takes long. */
+import { lacksData } from '../../../../api/placement/peer-copy.js';
+import type { CopyRisk } from '../../../../api/placement/copy-risk.js';
 
 /** Steps up to this long are normal, so their messages would only be noise. */
 const QUIET_MS = 5000;
@@ -33,3 +35,16 @@ export function startPlacementProgressPrinter(
     stop: () => clearInterval(timer),
   };
 }
+
+export interface LossFlags {
+  /** Undefined without `--strict` and `--no-strict`. */
+  strict?: boolean | undefined;
+  acceptLoss?: boolean | undefined;
+}
+
+/** The command's own acceptance counts at once, although the workflow records it a moment later. */
+export const isLossHeld = (risk: CopyRisk | undefined, { acceptLoss }: LossFlags): boolean =>
+  risk?.isHeld === true && acceptLoss !== true;
+
+export const failsForMissingData = (risk: CopyRisk | undefined, flags: LossFlags): boolean =>
+  flags.strict === undefined ? isLossHeld(risk, flags) : flags.strict && lacksData(risk);

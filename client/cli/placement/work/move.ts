@@ -46,7 +46,7 @@ export interface PlacementMoveOptions {
 
 export const LOSS_WARNING = asWarning(
   'LossAccepted',
-  'claims that the target cannot restore start empty, an incomplete copy replaces the whole one, and their data is lost',
+  'claims that the target cannot restore start empty, an incomplete or old copy replaces the whole one, and their data is lost',
 );
 
 /** Shows the consequences of a move, asks for confirmation and writes the move to the spec. */
@@ -80,7 +80,11 @@ export async function movePlacement(
   } else terminal.note(`${name} already requests ${describeMove(wanted)}`);
   const until = options.until ?? (verb === 'revert-test' ? 'Completed' : undefined);
   if (options.watch === true || options.until !== undefined || options.strict === true)
-    return watchLoadedDrpc(context, { ...loaded, control }, { until, strict: options.strict });
+    return watchLoadedDrpc(
+      context,
+      { ...loaded, control },
+      { until, strict: options.strict, acceptLoss: options.acceptLoss },
+    );
   terminal.note(`to watch it: ${formatCommand(`placement watch ${name}`)}`);
   return EXIT.ok;
 }

@@ -13,8 +13,8 @@ import { printValue, withoutManagedFields } from '../../core/output.js';
 import { limitWatch } from '../../core/watch-limit.js';
 import { oneLine } from '../../core/render/text.js';
 import { formatDrpcPhase, type LoadedDrpc } from '../control.js';
-import { startPlacementProgressPrinter } from './lines.js';
-import { findFailoverRisk, lacksData } from '../../../../api/placement/copy-risk.js';
+import { startPlacementProgressPrinter, failsForMissingData, isLossHeld, type LossFlags } from './lines.js';
+import { findFailoverRisk, describeHeldLoss } from '../../../../api/placement/copy-risk.js';
 
 /** Such a plan never reaches the progression Completed. */
 const hasAbandonedCleanup = (control: DRPlacementControl): boolean =>
@@ -24,7 +24,7 @@ const hasAbandonedCleanup = (control: DRPlacementControl): boolean =>
 export async function watchLoadedDrpc(
   context: CommandContext,
   { hub, key, control }: LoadedDrpc,
-  options: WatchFlags & { endsWhenAbandoned?: boolean; strict?: boolean | undefined },
+  options: WatchFlags & LossFlags & { endsWhenAbandoned?: boolean },
 ): Promise<number> {
   const { output, untilEnd = false } = options;
   const {
@@ -76,7 +76,8 @@ export async function watchLoadedDrpc(
         print(`${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${formatDrpcPhase(object)}`);
         const risk = findFailoverRisk(object, move);
         if (risk !== undefined) print(style.warn(`! ${oneLine(risk.message)}`));
-        return await end(object, options.strict === true && lacksData(risk) ? EXIT.runFailed : EXIT.ok);
+        if (isLossHeld(risk, options)) note(describeHeldLoss(object));
+        return await end(object, failsForMissingData(risk, options) ? EXIT.runFailed : EXIT.ok);
       }
       const isGate = Object.values<string>(REQUEST_GATES).includes(step);
       const cause = state.isStuck ? findRamenCondition(object, 'Stuck')?.reason : '';

@@ -12,8 +12,8 @@ import {
   isUnderway,
   type ApplicationProgress,
 } from './progress.js';
-import { lacksData } from '../../../../../api/placement/copy-risk.js';
-import { WITHOUT_DATA } from '../settings.js';
+import { WITHOUT_DATA, goesOnWithoutData } from '../settings.js';
+import { lacksData } from '../../../../../api/placement/peer-copy.js';
 
 /** Reads the applications and sends what is due. A refusal ends the action. */
 type Reconcile = () => Promise<ApplicationProgress[] | Refusal>;
@@ -63,10 +63,11 @@ export function logProblems(log: Attempt['log'], all: readonly ApplicationProgre
 
 /** Succeeds only if every application is available. */
 export function concludeMoves(
-  { task, log }: Attempt,
+  attempt: Attempt,
   { all, ending }: PolledMoves,
   effect: 'Done' | 'None' | 'Unknown',
 ): AttemptResult {
+  const { task, log } = attempt;
   const outputs = { priorRef: task.prior, evacuation: all && countProgress(all) };
   const message = all ? describeProgress(explainUnfinished(all)) : 'the applications were not read';
   if (ending === 'interrupted') return { kind: 'interrupted', outputs, effect, message };
@@ -79,6 +80,13 @@ export function concludeMoves(
       message: `not done after ${formatDuration(task.timeoutMs)}, and the requested moves continue: ${message}`,
     };
   if (ending !== 'finished') return { ...failed, reason: ending.reason, message: ending.message };
+  const isHeld = all?.every(isAvailable) === true && all.some(({ risk }) => risk?.isHeld);
+  if (isHeld && task.direction === 'forward' && !goesOnWithoutData(attempt))
+    return {
+      ...failed,
+      reason: WITHOUT_DATA,
+      message: `the old primary keeps the missing data until you fail back, or run "drover placement failover" with --accept-loss: ${message}`,
+    };
   return all?.every(isAvailable) === true
     ? {
         kind: 'succeeded',

@@ -1,8 +1,12 @@
 /** `drover placement abandon --from` (P28.4). */
 import { countOf } from '../../../../../api/core/text.js';
 import { asWarning } from '../../../../../api/core/warning.js';
-import { findRamenCondition } from '../../../../../api/placement/control.js';
-import { awaitsCluster, cleanupProgressOf, planEvacuation } from '../../../../../api/placement/evacuation.js';
+import {
+  awaitsCluster,
+  cleanupProgressOf,
+  planEvacuation,
+  describeAbandonedCopy,
+} from '../../../../../api/placement/evacuation.js';
 import { placementNameOf } from '../../../../../api/placement/selection.js';
 import type { DRPlacementControl } from '../../../../../api/placement/types.js';
 import { CliError } from '../../../core/cli-error.js';
@@ -34,9 +38,7 @@ export async function abandonCluster(
   const warnings = listRequestWarnings({ verb: 'abandon', what: from });
   if (available.includes(from))
     warnings.push(asWarning('Abandoned', `the hub still considers ${from} available`));
-  const onlyCopies = waiting.filter(
-    (control) => findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary',
-  );
+  const onlyCopies = waiting.filter((control) => describeAbandonedCopy(control, from) !== undefined);
   if (onlyCopies.length > 0)
     warnings.push(
       asWarning(

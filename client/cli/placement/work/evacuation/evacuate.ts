@@ -52,6 +52,7 @@ export async function evacuateCluster(context: CommandContext, options: Evacuate
     placements: sent,
     formatTotals: formatEvacuationTotals,
     strict: options.strict,
+    acceptLoss,
     hint: 'the moves continue; repeat this command to watch them',
   });
   const started = new Set(sent.map(({ control }) => placementNameOf(control)));

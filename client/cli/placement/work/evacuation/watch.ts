@@ -19,7 +19,7 @@ import type { Style } from '../../../core/render/style.js';
 import { clipLine, oneLine } from '../../../core/render/text.js';
 import { limitWatch } from '../../../core/watch-limit.js';
 import type { PlacementSelection } from './selection.js';
-import { lacksData } from '../../../../../api/placement/copy-risk.js';
+import { failsForMissingData, isLossHeld, type LossFlags } from '../lines.js';
 
 const DRAW_EVERY_MS = 500;
 /** A request that ends a wait, such as an accepted loss, takes a moment to reach status. */
@@ -41,6 +41,8 @@ interface Frame {
   /** The applications that started from an old or incomplete copy, or from none. */
   warnings: string[];
   isDataMissing: boolean;
+  /** Those of them whose old primary keeps its volumes until the loss is accepted. */
+  held: string[];
 }
 
 export interface WatchedPlacement {
@@ -49,13 +51,11 @@ export interface WatchedPlacement {
   evaluate: (current: DRPlacementControl | undefined) => EvacuationProgress;
 }
 
-interface Watched {
+interface Watched extends LossFlags {
   placements: readonly WatchedPlacement[];
   formatTotals: (totals: EvacuationTotals) => string;
   /** Shown if the watch ends before the work does. */
   hint: string;
-  /** Missing data is a failure. */
-  strict?: boolean | undefined;
 }
 
 export async function watchEvacuation(
@@ -73,10 +73,13 @@ export async function watchEvacuation(
   limit.signal.addEventListener('abort', () => ended.abort(), { once: true });
   const tasks = [followControls(selection, snapshot, signal), showFrames(context, render, signal)];
   await Promise.all(tasks.map((task) => task.finally(() => ended.abort()))).finally(() => limit.dispose());
-  const { totals, problems, isMoving, warnings, isDataMissing } = render();
+  const { totals, problems, isMoving, warnings, isDataMissing, held } = render();
   for (const line of [...warnings, ...problems, totals]) out(line);
-  if (!isMoving && problems.length === 0)
-    return watched.strict === true && isDataMissing ? EXIT.runFailed : EXIT.ok;
+  if (held.length > 0)
+    out(
+      `held, with their volumes on the old primary: ${held.join(', ')}; fail each back, or repeat this command with --accept-loss`,
+    );
+  if (!isMoving && problems.length === 0) return isDataMissing ? EXIT.runFailed : EXIT.ok;
   const code = limit.wasReached() ? limit.reportStop() : EXIT.waits;
   note(watched.hint);
   return code;
@@ -143,7 +146,7 @@ const limitProblems = (problems: string[]): string[] =>
 
 function renderFrame(
   { controls, outage }: Snapshot,
-  { placements, formatTotals }: Watched,
+  { placements, formatTotals, ...flags }: Watched,
   style: Style,
 ): Frame {
   const all = placements.map(({ control, evaluate }) => ({
@@ -167,7 +170,8 @@ function renderFrame(
   return {
     totals: `${bar}  ${formatTotals(counts)}${formatMissingData(risks)}`,
     warnings: risks.map(({ control, message }) => toLine(control, message)),
-    isDataMissing: risks.some(lacksData),
+    isDataMissing: risks.some((risk) => failsForMissingData(risk, flags)),
+    held: risks.filter((risk) => isLossHeld(risk, flags)).map(({ control }) => placementNameOf(control)),
     problems,
     isMoving: counts.queued + counts.restoring > 0,
   };
