@@ -1,6 +1,14 @@
 /** Which applications leave a cluster, and how far they are (P28). Pure. */
 import { findRamenCondition, isDrpcPaused, primaryClusterOf } from './control.js';
-import { describeMove, moveOf, moveStateOf, type MoveWaitCondition, type PlacementMove } from './move.js';
+import {
+  describeMove,
+  moveOf,
+  moveStateOf,
+  type MoveWaitCondition,
+  type PlacementMove,
+  isRequestHeld,
+  moveInEffectOf,
+} from './move.js';
 import { priorityOf } from './priority.js';
 import { isRunningTest, recordedPlanOf, type PlacementAction } from './recorded-plan.js';
 import { outlineOf } from './steps.js';
@@ -34,11 +42,15 @@ export const planEvacuation = (
     .toSorted((a, b) => priorityOf(b) - priorityOf(a))
     .map((control) => toEntry(control, evacuation));
 
+/** A held request leads nowhere, and an evacuation replaces or renews it (P9.7). */
+const wantedMoveOf = (control: DRPlacementControl): PlacementMove =>
+  isRequestHeld(control) ? moveInEffectOf(control) : moveOf(control.spec);
+
 function isAffected(control: DRPlacementControl, from: string): boolean {
   const [primary, plan, requested] = [
     primaryClusterOf(control),
     recordedPlanOf(control),
-    moveOf(control.spec),
+    wantedMoveOf(control),
   ];
   const isMoving =
     plan !== undefined && plan.done === undefined && !plan.dryRun && plan.sequence !== 'revert';
@@ -53,7 +65,7 @@ function isAffected(control: DRPlacementControl, from: string): boolean {
 function toEntry(control: DRPlacementControl, evacuation: Evacuation): EvacuationEntry {
   const { from, action, unavailable } = evacuation;
   const refuse = (message: string): EvacuationEntry => ({ control, kind: 'refused', message });
-  const [primary, requested] = [primaryClusterOf(control), moveOf(control.spec)];
+  const [primary, requested] = [primaryClusterOf(control), wantedMoveOf(control)];
   const peer = recordedPlanOf(control)?.clusters.find((cluster) => cluster !== from);
   const isRescued = action === 'Failover' && isDeletionHeldBy(control, from);
   if (control.metadata.deletionTimestamp !== undefined && !isRescued) return refuse('it is being deleted');

@@ -5,7 +5,7 @@ import { recordedPlanOf, type PlacementAction, isRunningTest } from './recorded-
 import type { DRPlacementControl, DrpcSpec } from './types.js';
 import { findPrimaryOutage, findSpecRefusal } from './waits.js';
 import { describeMoveRisk, findCopyRisk, awaitsLossAcceptance } from './copy-risk.js';
-import { asWarning, type Warning } from '../core/warning.js';
+import { formatMoveKey, parseStaleRequest } from './requests.js';
 
 /** The move that a spec requests. Without an action, the application stays where it was deployed. */
 export interface PlacementMove {
@@ -108,6 +108,23 @@ export function moveInEffectOf(control: DRPlacementControl): PlacementMove {
     : { action: plan.action, cluster: plan.target, dryRun: plan.dryRun };
 }
 
+/** Whether the move in the spec waits for a new request (P9.7). */
+export function isRequestHeld({ metadata, spec }: DRPlacementControl): boolean {
+  const stale = parseStaleRequest(metadata.annotations?.[PLACEMENT_ANNOTATIONS.staleRequest]);
+  const { action, cluster, dryRun } = moveOf(spec);
+  return stale?.isHeld === true && !dryRun && stale.move === formatMoveKey(action, cluster);
+}
+
+/** The annotation that requests a held move again. Undefined if this move is not held. */
+export const buildRenewal = (
+  control: DRPlacementControl,
+  move: PlacementMove,
+  now: number,
+): Record<string, string> | undefined =>
+  requestsMove(control.spec, move) && isRequestHeld(control)
+    ? { [PLACEMENT_ANNOTATIONS.requestedAt]: new Date(now).toISOString() }
+    : undefined;
+
 /** Whether the application is where the move leads, or on its way there. */
 export function hasMoveBegun(control: DRPlacementControl, move: PlacementMove): boolean {
   const { action, cluster, dryRun } = moveInEffectOf(control);
@@ -203,13 +220,6 @@ export function describeDoubt(control: DRPlacementControl, move: PlacementMove):
     .find((condition) => condition?.status !== 'True');
   return unmet && `it is not ${unmet.type}: ${unmet.message ?? unmet.reason}`;
 }
-
-/** The warning for a relocation, which changes a field that manifests declare (P29.6). */
-export const describeDeclaredCluster = (cluster: string): Warning =>
-  asWarning(
-    'DeclaredInGit',
-    `if Git or a manifest declares spec.preferredCluster, set it to ${cluster} there too, and remove a declared spec.action; applying the old values moves the application back`,
-  );
 
 /** Whether the requested end of a test needs a user, because its primary cluster is lost (P8.3). */
 export const isEndOfTestStuck = (control: DRPlacementControl): boolean =>

@@ -65,6 +65,10 @@ export const PLACEMENT_ANNOTATIONS = {
   emergency: `${GROUP}/emergency`,
   /** Set by users: "true" if the application needs no volume, or the names of the claims that it may lose (P18.2). */
   noData: `${GROUP}/no-data`,
+  /** Set by users: when the move in the spec was requested (RFC 3339). A new time releases a held one (P9.7). */
+  requestedAt: `${GROUP}/requested-at`,
+  /** On the DRPlacementControl: the request that may no longer be wanted, JSON (P9.5). */
+  staleRequest: `${GROUP}/stale-request`,
   /** Manual requests from users. */
   resolve: `${GROUP}/resolve`,
   abandon: `${GROUP}/abandon`,
@@ -83,6 +87,7 @@ export const RECORDED_ANNOTATIONS: readonly string[] = [
   PLACEMENT_ANNOTATIONS.plan,
   PLACEMENT_ANNOTATIONS.steps,
   PLACEMENT_ANNOTATIONS.claims,
+  PLACEMENT_ANNOTATIONS.staleRequest,
   ANNOTATIONS.waits,
   RAMEN_ANNOTATIONS.lastAction,
   RAMEN_ANNOTATIONS.lastCluster,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeAccidentalFailover, describeDeclaredAction } from './promotion.js';
+import { describeAccidentalFailover } from './promotion.js';
 import type { DRPlacementControl } from './types.js';
 
 const control = (failoverCluster: string, ...inGit: string[]) =>
@@ -26,9 +26,4 @@ it('refuses a sync that restores only the cluster of a failover [P29.6]', () => 
     describeAccidentalFailover(control('west', 'failoverCluster', 'action'), before, 'flux'),
   ).toBeUndefined();
   expect(describeAccidentalFailover(control('west'), before, 'kubectl-patch')).toBeUndefined();
-});
-
-it('warns if the manifest has an action [P29.6]', () => {
-  expect(describeDeclaredAction(control('east', 'action'))).toContain('flux has set spec.action');
-  expect(describeDeclaredAction(control('east'))).toBeUndefined();
 });

@@ -1,10 +1,8 @@
 /** What keeps a manifest from starting or undoing a failover by accident (P8.2, P29.6). Pure. */
-import { FIELD_MANAGER } from '../core/group.js';
 import { isObject, parseJson } from '../core/json.js';
 import { primaryClusterOf } from './control.js';
 import { isRunningTest, recordedPlanOf } from './recorded-plan.js';
 import type { DRPlacementControl } from './types.js';
-import { asWarning, type Warning } from '../core/warning.js';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
@@ -54,20 +52,4 @@ export function describeAccidentalFailover(
   return isRedirected && declaresNoAction(control, manager)
     ? `spec.failoverCluster: this edit would fail over to ${now.failoverCluster}, and lose the latest writes, although ${manager} declares no spec.action. Remove failoverCluster from the manifest, or set it to ${last.failoverCluster}`
     : undefined;
-}
-
-/** Warns if a client that applies the whole object would put its own action back after a failover. */
-export function describeDeclaredAction(control: DRPlacementControl): Warning | undefined {
-  const { manager } =
-    control.metadata.managedFields?.find((entry) =>
-      listOwnedFields(control, entry.manager).includes('f:drPolicyRef'),
-    ) ?? {};
-  return manager === undefined ||
-    manager.split('/', 1)[0] === FIELD_MANAGER ||
-    declaresNoAction(control, manager)
-    ? undefined
-    : asWarning(
-        'DeclaredInGit',
-        `${manager} has set spec.action, and its next sync would undo the failover; remove action from that manifest, or suspend the sync`,
-      );
 }

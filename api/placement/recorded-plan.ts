@@ -48,6 +48,8 @@ export interface RecordedPlan {
   copy?: PeerCopy;
   /** Whether a user has accepted what that copy lacks. Absent if it lacks nothing, and in the plans of 0.4.0. */
   loss?: 'Pending' | 'Accepted' | undefined;
+  /** The moves that were begun before, as `Failover/west`, and the latest request time that was used (P9.6). */
+  used?: { moves: string[]; requestedAt?: string | undefined };
   /** In `failoverHome`: the peer was a secondary already, so its copy stays (P29.7). */
   keepsCopy?: true | undefined;
   /** In `revert`, `failoverHome` and a failover from a stopped source: when the peer was seen to be demoted, which restarts a copy that may have been syncing. */

@@ -2,6 +2,7 @@
 import { PLACEMENT_ANNOTATIONS } from './names.js';
 import type { RecordedPlan } from './recorded-plan.js';
 import { outlineOf } from './steps.js';
+import { isObject, parseJson } from '../core/json.js';
 
 /** A request for the workflow. */
 export type PlacementStepRequest =
@@ -52,3 +53,28 @@ export function listStepRequests({ plan, volSync }: RecordedPlan, step: string):
   const verbs = skippable && !(runsFinalSync && volSync) ? ['retry', 'skip'] : ['retry'];
   return verbs.map((verb) => `${plan}/${step}/${verb}`);
 }
+
+/** A move that has not begun, and that its requester may no longer want (P9.5, P9.6). */
+export interface StaleRequest {
+  move: string;
+  cause: 'wait' | 'apply' | 'abandon';
+  /** The request time that the object had then. Only a later one renews the request. */
+  requestedAt?: string | undefined;
+  /** Its source was seen to be healthy, so it waits for a new request whatever happens to that cluster. */
+  isHeld?: true;
+}
+
+export const formatMoveKey = (action: string | undefined, cluster: string | undefined): string =>
+  `${action}/${cluster}`;
+
+export function parseStaleRequest(text = ''): StaleRequest | undefined {
+  const value = parseJson(text);
+  return isObject(value) &&
+    typeof value.move === 'string' &&
+    ['wait', 'apply', 'abandon'].includes(value.cause as string)
+    ? (value as unknown as StaleRequest)
+    : undefined;
+}
+
+/** As for a task flow, a request is fresh for this long (F1.4). */
+export const MAX_MOVE_REQUEST_AGE_MS = 900_000;

@@ -5,7 +5,12 @@
 import type { ObjectMeta } from '../core/schema.js';
 
 interface Meta extends ObjectMeta {
-  managedFields?: { manager?: string; subresource?: string; fieldsV1?: Record<string, unknown> }[];
+  managedFields?: {
+    manager?: string;
+    operation?: string;
+    subresource?: string;
+    fieldsV1?: Record<string, unknown>;
+  }[];
 }
 
 interface Typed {

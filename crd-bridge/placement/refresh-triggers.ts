@@ -109,7 +109,11 @@ export const enqueueOnAvailabilityChange = (
   );
 
 /** The annotations that the gates of a request read. Changing one raises no generation. */
-const GATE_ANNOTATIONS = [PLACEMENT_ANNOTATIONS.noData, PLACEMENT_ANNOTATIONS.emergency];
+const GATE_ANNOTATIONS = [
+  PLACEMENT_ANNOTATIONS.noData,
+  PLACEMENT_ANNOTATIONS.emergency,
+  PLACEMENT_ANNOTATIONS.requestedAt,
+];
 
 const isCopyOld = (control: DRPlacementControl): boolean => findCopyRisk(control)?.kind === 'Old';
 

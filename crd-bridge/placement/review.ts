@@ -29,7 +29,6 @@ import type { PlacementCaches } from './caches.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { DRPC_REQUEST_RULES } from './requests.js';
 import { getCachedPlacement, listCachedDecisions } from './cached-placement.js';
-import { describeMove, moveOf } from '../../api/placement/move.js';
 import { describeAccidentalFailover, describeAccidentalPromotion } from '../../api/placement/promotion.js';
 
 /** While Ramen's hub operator is running, every request is allowed unchanged. */
@@ -58,35 +57,13 @@ function validate({ caches }: PlacementControllerDeps, request: ReviewRequest): 
     (describeAccidentalPromotion(control, before, manager) ??
       (isDrover ? undefined : describeAccidentalFailover(control, before, manager)));
   if (accident !== undefined) return forbiddenResponse({ reason: 'RequestRefused', message: accident });
-  return allowedResponse([
-    ...validateDrpcSpec(control, context).flatMap((finding) =>
+  return allowedResponse(
+    validateDrpcSpec(control, context).flatMap((finding) =>
       finding.kind === 'awaited'
         ? []
         : asWarning(finding.kind === 'warning' ? finding.reason : 'SpecNotAccepted', finding.message),
     ),
-    ...warnOfImpliedMove(control, request),
-  ]);
-}
-
-/** The action stays in the spec after a move, so applying an old manifest can start the next one (P29.6). */
-function warnOfImpliedMove(
-  control: DRPlacementControl,
-  { oldObject, fieldManager }: ReviewRequest,
-): Warning[] {
-  const before = oldObject as unknown as DRPlacementControl | undefined;
-  if (before === undefined || fieldManager === FIELD_MANAGER) return [];
-  const [move, last] = [moveOf(control.spec), moveOf(before.spec)];
-  const isOfPlan =
-    control.metadata.annotations?.[ANNOTATIONS.key] !== before.metadata.annotations?.[ANNOTATIONS.key];
-  if (isOfPlan || move.action === undefined || move.action !== last.action || move.cluster === last.cluster)
-    return [];
-  const field = move.action === 'Relocate' ? 'preferredCluster' : 'failoverCluster';
-  return [
-    asWarning(
-      'ImpliedMove',
-      `this edit starts ${describeMove(move)}, because spec.action is still ${move.action}; to stay, keep spec.${field}: ${last.cluster}, also in Git`,
-    ),
-  ];
+  );
 }
 
 function buildValidationContext(caches: PlacementCaches, control: DRPlacementControl): DrpcValidationContext {

@@ -414,3 +414,30 @@ it(
     await app.remove();
   },
 );
+
+it.each(['is cancelled', 'times out'])(
+  'withdraws a failover that has not begun when its action %s [P15.3]',
+  LONG_TIMEOUT,
+  async (how) => {
+    const app = await new TestApplication(env, 'late').deploy();
+    const plan = await createPlan(
+      [app],
+      [move('Failover', app, how === 'times out' ? { timeout: '15s' } : {})],
+    );
+    await env.west.updateSettings({ viewDead: true });
+    await plan.run();
+    await app.waitUntilWaitingAt('F1');
+    if (how === 'is cancelled') await plan.cli('cancel', 'run', '--yes');
+    expect(await plan.ended('run')).toMatchObject([
+      {
+        reason: how === 'times out' ? 'Timeout' : 'Cancelled',
+        message: expect.stringContaining('was withdrawn'),
+      },
+    ]);
+    await env.reset();
+    // This also checks that east has every line that was written.
+    const { spec } = await app.waitUntilIdleOn('east');
+    expect(spec.action).toBeUndefined();
+    await app.remove();
+  },
+);

@@ -106,6 +106,10 @@ export const PATCHES = {
   ],
   'placement-spares-detached': ['0.4.0', 'Nothing is repaired on an abandoned cluster that was detached.'],
   'placement-holds-known-loss': ['0.5.0', 'An old copy, or none, holds a failover like an incomplete one.'],
+  'placement-holds-stale-request': [
+    '0.5.0',
+    'A move that has waited, or that an apply repeats, needs a new request.',
+  ],
   'placement-keeps-idle-copy': ['0.5.0', "A failover to the primary leaves the peer's copy as it is."],
 
   // Hub migration

@@ -12,6 +12,7 @@ import type {
 } from './contract.js';
 import type { PlacementSequenceName, StuckReason } from './terms.js';
 import type { PeerCopy } from '../../api/placement/peer-copy.js';
+import type { StaleRequest } from '../../api/placement/requests.js';
 
 /** The action that a spec requests. */
 export interface PlacementIntent {
@@ -165,6 +166,8 @@ export interface PlacementState {
   oldCopy?: { cluster: string; lastSync: string };
   /** The generation of a failover that could not start before the target of a relocation was primary (P9.5). */
   heldInOutage?: number;
+  /** The pending request, if it may no longer be wanted. `D/stale-request` keeps it for the next epoch. */
+  stale?: StaleRequest | undefined;
   /** Set from the first VolSync claim on. */
   volSync?: VolSyncMemory;
   /** The cluster from which objects were last copied to the peer, when the next copy is due, and its failure (P18.7). */

@@ -35,6 +35,8 @@ import { listStoredClaims } from '../stores/stored-claims.js';
 import { workFacts } from './work-facts.js';
 import type { UserPlacement } from '../../../api/placement/placement-rule.js';
 import { needsPeerCopies } from '../../../api/placement/recipe.js';
+import { findFreshRequestTime, listAppliedFields } from '../../../api/placement/request-origin.js';
+import { parseStaleRequest } from '../../../api/placement/requests.js';
 
 /** Also creates or recreates views, as the task requests. */
 export async function observeDrpc(
@@ -131,7 +133,7 @@ async function readHubFacts(
   return {
     leaseHeld: lease.isHeld,
     leaseRenewedAt: lease.renewedAt,
-    ...(drpc !== undefined && { drpc: drpcFacts(drpc) }),
+    ...(drpc !== undefined && { drpc: drpcFacts(drpc, hub.kube.now()) }),
     vrgNamespace: names.vrgNamespace,
     ...(policy !== undefined && { policy: policyFacts(policy, scene.isMetro) }),
     ...(placement !== undefined && { placement: placementFacts(placement, names.drpc) }),
@@ -240,7 +242,7 @@ function placementFacts(
 
 const MAX_PLAN = 4096;
 
-function drpcFacts(drpc: DRPlacementControl): DrpcFacts {
+function drpcFacts(drpc: DRPlacementControl, now: number): DrpcFacts {
   const { metadata, status } = drpc;
   const annotations = metadata.annotations ?? {};
   const text = (name: string): string | undefined => annotations[name];
@@ -268,6 +270,9 @@ function drpcFacts(drpc: DRPlacementControl): DrpcFacts {
       lastGroupSyncTime: status?.lastGroupSyncTime,
       protectsClaims: primary && (primary.protectedpvcs ?? []).length > 0,
       hasNoData: declaresNoData(drpc) || undefined,
+      appliedFields: listAppliedFields(drpc),
+      requestedAt: findFreshRequestTime(drpc, now),
+      staleRequest: parseStaleRequest(text(PLACEMENT_ANNOTATIONS.staleRequest)),
       isEmergency: text(PLACEMENT_ANNOTATIONS.emergency) === String(metadata.generation) || undefined,
     }),
     conditions: omitUndefined({ Available: available, PeerReady: peerReady }),

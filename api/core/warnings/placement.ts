@@ -21,16 +21,6 @@ export const PLACEMENT_WARNINGS = {
     'The DRPolicy of a deployed application has `networkMappingRef`.',
     'After a move, virtual machines keep the static addresses of the other site.',
   ],
-  ImpliedMove: [
-    'WrongResult',
-    'An edit changes the cluster of an action that is still in the spec.',
-    'A move starts, also if an old manifest was applied by accident. A failover loses the writes since the last sync.',
-  ],
-  DeclaredInGit: [
-    'WrongResult',
-    'A manifest may declare the `spec.action` or `spec.preferredCluster` that a command changes.',
-    'The next sync of that manifest can move the application back.',
-  ],
   ManagedAnnotation: [
     'Harmless',
     'An edit changes an annotation that Drover manages.',
@@ -47,9 +37,9 @@ export const PLACEMENT_WARNINGS = {
     'The application moves with priority 0.',
   ],
   SourceAvailable: [
-    'LostData',
-    'A failover leaves a cluster that is still available or primary.',
-    'Writes since the last sync are lost, which a relocation would have kept.',
+    'Requested',
+    'A failover leaves a cluster that is still available or primary, on a new request.',
+    'Writes since the last sync are lost, which a relocation would have kept. A request that has waited, or that an apply repeats, is held.',
   ],
   CopyOld: [
     'Requested',

@@ -13,6 +13,8 @@ import { runEvacuations } from './evacuations.js';
 import { createRandom } from '../random.js';
 import { PLACEMENT_FAULT_NAMES, PLACEMENT_FAULTS, type PlacementFaultName } from './faults.js';
 import { runPlacementScenario, type PlacementScenario } from './scenario.js';
+import { buildRenewal, moveOf } from '../../../api/placement/move.js';
+import { DRPC } from '../../../api/placement/names.js';
 
 /** The step that an application was at when a fault was injected. */
 interface StepPosition {
@@ -48,6 +50,7 @@ export interface PlacementFaultSession {
 const FAULT_MS = 1500;
 const TARGET_WAIT_MS = 3000;
 const POLL_MS = 300;
+const RENEW_MS = 5000;
 /** An application whose workflow does not answer the progress query within this time is not counted. */
 const QUERY_MS = 1000;
 
@@ -84,13 +87,33 @@ export async function runPlacementSession(
   const scenarios = session.evacuate
     ? [runEvacuations(session.journeys, scenarioFor(0)).catch(reportFor('evacuation'))]
     : Array.from({ length: session.journeys }, runJourney);
+  const renewals = setInterval(() => renewHeldRequests(env), RENEW_MS);
   try {
     await injectFaults(env, { ...session, signal }, outcome);
   } finally {
     stop.abort();
     await Promise.all(scenarios);
+    clearInterval(renewals);
   }
   return outcome;
+}
+
+const listNewestPlacements = ({ versions }: PlacementTestEnv['history']) =>
+  new Map(
+    versions
+      .filter(({ resource }) => resource === 'drplacementcontrols')
+      .map(({ namespace, object }) => [namespace, object as DRPlacementControl | undefined]),
+  );
+
+/** A failover whose target was unavailable needs a new request (P9.5). The next round repeats a patch that a fault hits. */
+function renewHeldRequests({ hub, history }: PlacementTestEnv): void {
+  for (const [namespace, control] of listNewestPlacements(history)) {
+    const annotations = control?.spec && buildRenewal(control, moveOf(control.spec), Date.now());
+    if (annotations !== undefined)
+      hub
+        .patch({ ...DRPC, namespace, name: 'app' }, { metadata: { annotations } }, { kind: 'merge' })
+        .catch(() => undefined);
+  }
 }
 
 async function injectFaults(
@@ -139,11 +162,7 @@ async function waitForTargets(
  * they finish.
  */
 async function currentPositions({ history, temporal }: PlacementTestEnv): Promise<StepPosition[]> {
-  const newest = new Map(
-    history.versions
-      .filter(({ resource }) => resource === 'drplacementcontrols')
-      .map(({ namespace, object }) => [namespace, object as DRPlacementControl | undefined]),
-  );
+  const newest = listNewestPlacements(history);
   const positionOf = async (control: DRPlacementControl | undefined): Promise<StepPosition[]> => {
     if (control?.metadata.deletionTimestamp !== undefined)
       return [

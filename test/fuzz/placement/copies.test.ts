@@ -13,6 +13,7 @@ import {
   sendRequest,
   summarizePlacement,
   testFailoverSpec,
+  renewRequest,
 } from './scenarios.js';
 import { CLUSTERS, restoreHub, tick } from './world.js';
 
@@ -279,6 +280,9 @@ it('keeps what was written since the failover, if an abandoned cluster returns t
   await reconcileFor(driver, 10);
   expect(stuckOf(driver)).toBe('F1 CopyIncomplete');
   world.clusters.east.lazy = false;
+  await reconcileFor(driver);
+  expect(stuckOf(driver)).toBe('F1 SourceRecovered');
+  renewRequest(driver);
   await reconcileFor(driver);
   expect(summarizePlacement(world)).toEqual(healthyOn('east'));
   expect(world.clusters.east.lines).toEqual(expect.arrayContaining(written));

@@ -74,6 +74,19 @@ function listRequests(history: PlacementHistory): Choice[] {
   ];
 }
 
+/** Commits, syncs of earlier ones, and the cancellation of a run. */
+function listAutomationEvents(history: PlacementHistory): Choice[] {
+  const { world, driver, commits, primary } = history;
+  const peer = peerOf(primary);
+  return [
+    [6, () => history.sync(failoverSpec(peer))],
+    [6, () => history.sync(relocateSpec(peer))],
+    [4, () => history.sync(DEPLOY_SPEC)],
+    ...commits.map((manifest): Choice => [12 / commits.length, () => history.sync(manifest)]),
+    [driver.placement.state.handled < world.generation ? 20 : 0, () => history.cancel()],
+  ];
+}
+
 /** Outages, and what a user does during them. */
 function listOutageEvents(history: PlacementHistory): Choice[] {
   const { world, driver } = history;
@@ -133,6 +146,8 @@ function* finishRequests(history: PlacementHistory): Script {
   for (let effects = 0, calm = 0; calm < 4; effects += 1) {
     if (effects > 600) return history.violate('the placement does not come to rest');
     history.acceptLoss();
+    // The rules have had time to see a stale request begin.
+    if (effects > 40) history.renew();
     yield;
     const { state, request } = driver.placement;
     const isAtRest = [undefined, 'T1'].includes(driver.step()) && state.observed === world.generation;
@@ -258,6 +273,25 @@ it(
         }),
     );
     await fc.assert(property, sized(500));
+  },
+);
+
+it(
+  'starts no request that was cancelled, or that a sync repeats [P9.5] [P9.6] [P15.3]',
+  { timeout: 1_800_000 },
+  async () => {
+    const events = fc.array(generateEvent([0, 2, Infinity, Infinity, Infinity], 10), {
+      minLength: 4,
+      maxLength: 9,
+    });
+    const property = fc.asyncProperty(events, cluster, (generated, to) =>
+      expectSafeHistory(to, (history) =>
+        playEvents(history, generated, () =>
+          [listRequests, listAutomationEvents, listOutageEvents].flatMap((list) => list(history)),
+        ),
+      ),
+    );
+    await fc.assert(property, sized(200));
   },
 );
 

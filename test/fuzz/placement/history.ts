@@ -4,12 +4,19 @@
  */
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { awaitsCluster, planEvacuation } from '../../../api/placement/evacuation.js';
-import { moveOf, moveStateOf } from '../../../api/placement/move.js';
+import {
+  moveOf,
+  moveStateOf,
+  hasMoveBegun,
+  isRequestHeld,
+  moveInEffectOf,
+  requestsMove,
+} from '../../../api/placement/move.js';
 import { RAMEN_ANNOTATIONS } from '../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
 import { applyDrpcUpdate, applyObservedStatus } from '../../../crd-bridge/placement/control-status.js';
 import { WorkflowLostError, type PlacementDriver } from './driver.js';
-import { failoverSpec, sendRequest, type PartialPlacementSpec } from './scenarios.js';
+import { failoverSpec, sendRequest, type PartialPlacementSpec, renewRequest } from './scenarios.js';
 import { CLUSTERS, peerOf, type ModelClusterName, type PlacementWorld } from './world.js';
 
 /** Each `yield` lets the reconciler run one effect. */
@@ -32,10 +39,14 @@ export class PlacementHistory {
   rescue: { generation: number; to: ModelClusterName } | undefined;
   /** The primary, if it has been down since before the deletion. */
   private silentPrimary: ModelClusterName | undefined;
-  /** A failover from the target of a relocation that was down, and the effects since that cluster serves again. */
-  private late: { generation: number; source: ModelClusterName; servedFor: number } | undefined;
+  /** A request that must not leave its source once that serves again, and the effects since it does. */
+  private late: { generation: number; source: ModelClusterName; servedFor: number; rule: string } | undefined;
+  /** The manifests that Git has applied. */
+  readonly commits: PartialPlacementSpec[] = [];
   private readonly stalledFor = { east: 0, west: 0 };
   private isWorkflowLost = false;
+  /** The generation of the latest request that was withdrawn. */
+  private cancelled: number | undefined;
   private status: DRPlacementControl['status'];
   private updatesRead = 0;
 
@@ -129,7 +140,59 @@ export class PlacementHistory {
     this.hasAcceptedLoss ||= running?.record.copy?.kind === 'Incomplete' && running.record.home === to;
     if (world.deleting) this.rescue = { generation, to };
     if (running?.sequence === 'relocate' && running.record.target === source && !world.clusters[source].alive)
-      this.late = { generation, source, servedFor: 0 };
+      this.late = { generation, source, servedFor: 0, rule: 'P9.5' };
+  }
+
+  /** Applies a manifest. If a plan has made its move before, it must not leave a source that is serving. */
+  sync(manifest: PartialPlacementSpec): void {
+    const { driver, world } = this;
+    const before = moveOf(world.spec as never);
+    const { action, cluster } = moveOf({ ...world.spec, ...manifest } as never);
+    if (world.spec.dryRun === true || (action === before.action && cluster === before.cluster)) return;
+    const isAtRest = driver.step() === undefined && driver.placement.state.handled === world.generation;
+    const isRepeated = world.plans.some(
+      (plan) =>
+        plan.action === action && plan.target === cluster && !plan.dryRun && plan.sequence !== 'revert',
+    );
+    this.request({ ...world.spec, ...manifest });
+    world.facts = { ...world.facts, appliedFields: Object.keys(manifest) };
+    this.note('by a sync');
+    this.commits.push(manifest);
+    const isPlainEdit = isAtRest && driver.placement.state.settled?.action === before.action;
+    if (
+      isPlainEdit &&
+      cluster !== this.primary &&
+      action !== undefined &&
+      (isRepeated || manifest.action === undefined)
+    )
+      this.late = { generation: world.generation, source: this.primary, servedFor: 0, rule: 'P9.6' };
+  }
+
+  /** Cancels the plan action that has made the latest request. */
+  cancel(): void {
+    const control = this.readControl();
+    const move = moveOf(control.spec);
+    if (move.action === undefined || hasMoveBegun(control, move)) return;
+    const { action, cluster, dryRun } = moveInEffectOf(control);
+    this.note('cancel');
+    const spec =
+      action === 'Failover'
+        ? failoverSpec(cluster as ModelClusterName)
+        : { action, preferredCluster: cluster };
+    this.driver.setSpec({ ...spec, dryRun });
+    this.rescue = undefined;
+    this.late = undefined;
+    // The workflow may have passed its gate already, and not have recorded its plan yet.
+    if (this.driver.placement.state.running?.record.generation !== this.world.generation - 1)
+      this.cancelled = this.world.generation - 1;
+  }
+
+  /** Repeats the command for a request that is held. */
+  renew(): void {
+    if (!isRequestHeld(this.readControl())) return;
+    this.note('request it again');
+    this.late = undefined;
+    renewRequest(this.driver);
   }
 
   deleteObject(): void {
@@ -141,8 +204,9 @@ export class PlacementHistory {
   loseWorkflow(): void {
     this.note('lose the workflow');
     this.isWorkflowLost = true;
-    // Only the workflow knows that these requests came after a deletion, or during an outage.
-    [this.rescue, this.late] = [undefined, undefined];
+    // Only the workflow knows that a request came after a deletion. An outage counts once a workflow has seen it.
+    this.rescue = undefined;
+    if (this.late?.rule === 'P9.5' && this.driver.placement.state.stale === undefined) this.late = undefined;
   }
 
   stopCluster(name: ModelClusterName): void {
@@ -163,7 +227,10 @@ export class PlacementHistory {
     const unavailable = CLUSTERS.filter((name) => !this.world.clusters[name].available);
     const [entry] = planEvacuation([this.readControl()], { from, action: 'Failover', unavailable });
     this.note(`evacuate ${from}: ${entry?.kind === 'refused' ? entry.message : entry?.kind}`);
-    if (entry?.kind === 'move' && !entry.isRequested) this.request(failoverSpec(peerOf(from)));
+    if (entry?.kind === 'move' && !entry.isRequested) {
+      if (requestsMove(this.readControl().spec, entry.move)) this.renew();
+      else this.request(failoverSpec(peerOf(from)));
+    }
     return entry?.kind === 'refused' ? entry.message : undefined;
   }
 
@@ -203,14 +270,13 @@ export class PlacementHistory {
     this.note(`${world.isLinkDown ? 'cut' : 'repair'} the storage link`);
   }
 
-  /** Accepts the loss that the placement waits for, if any (P9.5, P29.3). */
+  /** Accepts the loss that the placement waits for, if any (P29.3). */
   acceptLoss(): void {
-    const { driver, world } = this;
+    const { driver } = this;
     const { stuck, running } = driver.placement.state;
     const generation = {
       SourceStillPrimary: running?.record.generation,
       SnapshotMissing: running?.record.generation,
-      SourceRecovered: world.generation,
     }[stuck?.reason as string];
     if (generation === undefined || driver.words.length > 0) return;
     this.note('accept the loss');
@@ -242,15 +308,19 @@ export class PlacementHistory {
 
   private checkRules(): void {
     const { world, silentPrimary, late } = this;
+    const { generation, home, target } = world.plans.at(-1) ?? {};
+    if (generation === this.cancelled && home !== target)
+      this.violate('P15.3: a withdrawn request has begun');
     if (this.hasAcceptedLoss) return;
     if (world.overwritten.length > 0) this.violate('P29.3: the only whole copy was overwritten');
     if (silentPrimary === this.primary && world.works[peerOf(silentPrimary)]?.deleting !== false)
       this.violate(`P12.6: the copy of ${silentPrimary} was deleted while that primary was down`);
     if (late === undefined) return;
     const { alive, workload, vrg } = world.clusters[late.source];
-    const hasBegun = world.plans.at(-1)?.generation === late.generation;
+    const plan = world.plans.at(-1);
+    const hasBegun = plan?.generation === late.generation && plan.target !== late.source;
     if (hasBegun && late.servedFor > 0)
-      this.violate(`P9.5: a failover from ${late.source} began after its outage had ended`);
+      this.violate(`${late.rule}: a stale request has left the healthy ${late.source}`);
     if (hasBegun) this.late = undefined;
     late.servedFor = alive && workload && vrg?.state === 'Primary' ? late.servedFor + 1 : 0;
   }

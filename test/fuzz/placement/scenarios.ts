@@ -48,15 +48,14 @@ export async function driverAfter(...specs: PartialPlacementSpec[]): Promise<Pla
   return driver;
 }
 
-/** The user gives up the writes on the target of a reversed failover (P29.3), or on a recovered source (P9.5). */
+/** The user gives up the writes on the target of a reversed failover (P29.3), and repeats a held request (P9.7). */
 export const runAcceptingReversals = (driver: PlacementDriver, also?: () => void): Promise<void> =>
   runUntilStable(driver, () => {
     also?.();
     const { stuck, running } = driver.placement.state;
     if (stuck?.reason === 'SourceStillPrimary' && running !== undefined && driver.words.length === 0)
       sendRequest(driver, { verb: 'acceptLoss', generation: running.record.generation });
-    if (stuck?.reason === 'SourceRecovered' && driver.words.length === 0)
-      sendRequest(driver, { verb: 'acceptLoss', generation: driver.world.generation });
+    if (driver.placement.state.stale?.isHeld === true) renewRequest(driver);
   });
 
 export function sendRequest({ words, world }: PlacementDriver, request: PlacementStepRequest): void {
@@ -141,3 +140,14 @@ export const healthyOn = (name: ModelClusterName): ReturnType<typeof summarizePl
 /** Whether a cluster has every line that was ever written. */
 export const hasAllLines = ({ clusters, nextLine }: PlacementWorld, name: ModelClusterName): boolean =>
   clusters[name].lines.length === nextLine - 1;
+
+/** A Git sync, which owns the fields that its manifest declares. */
+export function applySpec(driver: PlacementDriver, manifest: PartialPlacementSpec): void {
+  driver.setSpec({ ...driver.world.spec, dryRun: undefined, ...manifest });
+  driver.world.facts = { ...driver.world.facts, appliedFields: Object.keys(manifest) };
+}
+
+/** What the CLI does for a move that is held. */
+export function renewRequest({ world }: PlacementDriver): void {
+  world.facts = { ...world.facts, requestedAt: new Date(world.now).toISOString() };
+}

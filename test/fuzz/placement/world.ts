@@ -30,6 +30,7 @@ import {
   writeAndSyncClaims,
   type VolSyncModel,
 } from './volsync-model.js';
+import { parseStaleRequest } from '../../../api/placement/requests.js';
 
 export const CLUSTERS = ['east', 'west'] as const;
 export type ModelClusterName = (typeof CLUSTERS)[number];
@@ -477,6 +478,7 @@ function readHubFacts(
       conditions: {},
       awaitedClaims: parseAwaitedClaims(a[PLACEMENT_ANNOTATIONS.claims]),
       ...world.status,
+      staleRequest: parseStaleRequest(a[PLACEMENT_ANNOTATIONS.staleRequest]),
       ...world.facts,
       ...(world.emergency === generation && { isEmergency: true }),
       ...(a[RECORDED_ANNOTATIONS.plan] !== undefined && { plan: a[RECORDED_ANNOTATIONS.plan] }),

@@ -25,6 +25,7 @@ import { PLACEMENT_SEQUENCES } from '../moves/steps.js';
 import type { PlacementSequenceName } from '../terms.js';
 import { findCopyOrigin } from '../requests/copy-gate.js';
 import { FAILURE_EVENT } from '../../../api/core/warning.js';
+import { recordUsedRequests } from '../requests/used-requests.js';
 
 const intentOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): PlacementIntent => ({
   generation,
@@ -254,6 +255,7 @@ async function idleOrComplete(placement: PlacementContext, home: string, phase: 
     done: 'Completed',
     decision: { current: home, retained: [] },
     before: { phase, copyOrigin: findCopyOrigin({ state, obs }, home) },
+    used: recordUsedRequests(placement),
   };
   await recordPlacementAnnotations(placement, {
     [RECORDED_ANNOTATIONS.plan]: JSON.stringify(state.last),

@@ -2,6 +2,7 @@
 import type { AwaitedClaims } from '../../../api/placement/awaited-claims.js';
 import type { PlacementAction, WriteToken } from '../contract.js';
 import type { WarningCode } from '../../../api/core/warning.js';
+import type { StaleRequest } from '../../../api/placement/requests.js';
 
 export interface PlacementObservation {
   /** When the observation was completed (RFC 3339). */
@@ -192,6 +193,12 @@ export interface DrpcFacts {
   protectsClaims?: boolean;
   /** An Emergency run has requested this generation. */
   isEmergency?: true;
+  /** The fields of the spec's move that only an apply has set (P9.6). */
+  appliedFields?: string[];
+  /** `D/requested-at`, while it is fresh. */
+  requestedAt?: string;
+  /** The value of `D/stale-request`. */
+  staleRequest?: StaleRequest;
   /** The application has declared that it needs no volume (P18.2). */
   hasNoData?: true;
   conditions: Partial<Record<'Available' | 'PeerReady', { status: string; reason: string }>>;

@@ -20,6 +20,7 @@ import { findCopyOrigin, isCopySkipped } from '../requests/copy-gate.js';
 import { describePeerCopy, type PeerCopy, lacksData } from '../../../api/placement/peer-copy.js';
 import { targetCopyOf } from '../../../api/placement/recorded-copy.js';
 import { warningEvent } from '../../../api/core/warning.js';
+import { recordUsedRequests } from '../requests/used-requests.js';
 
 /** The number of ended plans kept for the `progress` query. */
 const MAX_PAST = 10;
@@ -53,6 +54,7 @@ export async function beginPlan(
   const clusters = state.clusters ?? [home, intent.to];
   const now = effects.now();
   const copyOrigin = findCopyOrigin({ state, obs: placement.obs }, home);
+  const used = recordUsedRequests(placement);
   if (running !== undefined) await supersede(placement, running);
   const isNew = running === undefined || !isDroppable(running, isDecisionGone(placement, running));
   const before = running === undefined || isNew ? snapshotForDrop(placement) : running.before;
@@ -73,6 +75,7 @@ export async function beginPlan(
       ...(copy && { copy }),
       loss: sequence === 'failover' ? findLossState(placement, intent, copy) : undefined,
       keepsCopy,
+      used,
     },
     sequence,
     index: 0,

@@ -11,6 +11,7 @@ import { decidePlacementRequest, type PlacementRequestDecision } from './request
 import { dropPlan, reverseFailover, cancelReversal, reverseRelocate } from '../moves/reverse-plan.js';
 import { planPositionOf } from '../moves/run-plan.js';
 import { FAILURE_EVENT, warningEvent } from '../../../api/core/warning.js';
+import { ageWaitingRequest, trackStaleRequest } from './stale-request.js';
 
 /**
  * Evaluates the latest request and applies it to the running plan. Returns false if a new observation is needed first.
@@ -20,6 +21,7 @@ export async function evaluateRequest(
   obs: PlacementObservation,
 ): Promise<boolean> {
   const { state, effects } = placement;
+  if (await trackStaleRequest(placement, obs)) return false;
   const desired = effects.desired();
   const context = buildRequestContext(placement, obs);
   const isPending = desired.generation > state.handled;
@@ -167,6 +169,7 @@ async function holdRequest(
 ): Promise<void> {
   if (isBack !== true) cancelReversal(placement);
   const request = noteHeldRequest(placement, intent, wait);
+  await ageWaitingRequest(placement, obs);
   if (names !== undefined && request.told === undefined) {
     queuePlacementEvent(placement, 'Normal', 'DRPCClusterSwitchFailed', wait.seen);
     request.told = names;

@@ -44,6 +44,17 @@ function adviseOnCopy(
   return `${lossless}. ${accept} starts from the ${kind.toLowerCase()} copy, and discards the whole one`;
 }
 
+function adviseOnStaleRequest(
+  { name: { name, namespace } }: PlacementContext,
+  action: PlacementIntent['action'],
+  { from, to }: { from: string; to: string },
+): string {
+  const drover = (verb: string, cluster: string): string =>
+    `\`drover placement ${verb} ${name} ${cluster} -n ${namespace}\``;
+  const loss = action === 'Failover' ? ', which loses the writes since the last sync' : '';
+  return `to stay, run ${drover('relocate', from)}, and correct any manifest; to move, run ${drover(action.toLowerCase(), to)} or set the annotation ${PLACEMENT_ANNOTATIONS.requestedAt} to the current time${loss}`;
+}
+
 /** Whether a failover to `to` would leave the target of a relocation that does not serve the application now (P9.5). */
 function leavesSilentTarget({ state: { running }, obs }: PlacementContext, to: string): boolean {
   if (running?.sequence !== 'relocate' || running.record.target === to || obs === undefined) return false;
@@ -80,7 +91,7 @@ export function noteHeldRequest(
     ...(same?.told !== undefined && { told: same.told }),
     ...(copy !== undefined && action === 'Failover' && { advice: adviseOnCopy(placement, cluster, copy) }),
     ...(reason === 'SourceRecovered' && {
-      advice: `to stay, run \`drover placement relocate ${name.name} ${cluster} -n ${name.namespace}\`; to leave without a loss, relocate to ${to}; \`drover placement failover ${name.name} ${to} --accept-loss -n ${name.namespace}\` loses the writes since the last sync`,
+      advice: adviseOnStaleRequest(placement, action, { from: cluster, to }),
     }),
     ...(isSkippable === true && {
       advice: `wait for the next sync if the other cluster is running; otherwise \`drover placement resolve ${name.name} ${state.plan}/F1/skip -n ${name.namespace}\` restores every claim that has a snapshot on ${to}, and starts the application with the others empty or incomplete`,

@@ -12,6 +12,7 @@ import { FAILOVER_SECONDARY, placementStepOf } from '../moves/steps.js';
 import { isOverrulable } from '../status/wait-records.js';
 import { writePlacementObject } from '../writes.js';
 import { FAILURE_EVENT, warningEvent } from '../../../api/core/warning.js';
+import { withdrawMoveTo } from './stale-request.js';
 
 const MAX_REQUEST_IDS = 50;
 const MAX_AGE_MS = 3_600_000;
@@ -194,6 +195,7 @@ async function abandon(placement: PlacementContext, what: string): Promise<void>
   state.abandonedInCleanup = { plan: state.plan, cluster: what };
   if (effects.isPatched('placement-spares-detached')) state.abandonedInCleanup.mayBeDetached = true;
   await abandonPlan(placement, `${what} was abandoned; it will be cleaned up if it reconnects`);
+  await withdrawMoveTo(placement, what);
 }
 
 async function abandonPlan(placement: PlacementContext, message: string): Promise<void> {

@@ -24,9 +24,23 @@ import {
 } from '../volsync.js';
 import { checkFailoverCopy, checkRelocationCopy, describeUntestableCopy } from './copy-gate.js';
 import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
+import { formatMoveKey, type StaleRequest } from '../../../api/placement/requests.js';
 
 /** The gate of a request: F1, R1, and P8.1 for a test. */
 export function checkRequestGate(
+  context: PlacementRequestContext,
+  intent: PlacementIntent,
+  home: string,
+): RequestGateResult {
+  const wanted = checkRequestIsWanted(context, home, intent);
+  const { cause, isHeld } = context.state.stale ?? {};
+  // A failover that is still waiting is not held yet, because its source may fail in the meantime.
+  if (!wanted.ok && (cause !== 'wait' || isHeld)) return wanted;
+  const result = checkClusters(context, intent, home);
+  return result.ok && !wanted.ok ? wanted : result;
+}
+
+function checkClusters(
   context: PlacementRequestContext,
   intent: PlacementIntent,
   home: string,
@@ -35,8 +49,6 @@ export function checkRequestGate(
     case 'Deploy':
       return { ok: true };
     case 'Failover': {
-      const cause = checkFailoverIsStillMeant(context, home, intent);
-      if (!cause.ok) return cause;
       const target = failoverGate(context, intent.to);
       if (!target.ok) return target;
       const copies = volSyncGate(context, home, intent);
@@ -50,21 +62,36 @@ export function checkRequestGate(
   }
 }
 
-/** The outage for which the user requested the failover is over, and it would lose the writes of a healthy primary (P9.5). */
-function checkFailoverIsStillMeant(
+const STALE_CAUSES: Record<StaleRequest['cause'], string> = {
+  wait: 'the request had to wait',
+  apply: 'an apply has put an earlier move back into the spec',
+  abandon: 'its target was abandoned after the request',
+};
+
+/** A stale request does not leave a healthy primary (P9.5 to P9.7). */
+export function checkRequestIsWanted(
   { state, obs }: PlacementRequestContext,
-  home: string,
-  { generation }: PlacementIntent,
+  source: string,
+  { generation, action, to, dryRun }: PlacementIntent,
 ): RequestGateResult {
+  const stale =
+    state.paused === undefined && !dryRun && state.stale?.move === formatMoveKey(action, to)
+      ? state.stale
+      : undefined;
+  // Release 0.4.0 knows only this cause.
   const isLate = state.heldInOutage === generation && state.lossAcceptedFor !== generation;
-  return isLate && isVrgReady(clusterAnswerOf(obs, home))
-    ? {
-        ok: false,
-        reason: 'SourceRecovered',
-        cluster: home,
-        seen: `${home} has become a healthy primary since the failover was requested`,
-      }
-    : { ok: true };
+  if (stale === undefined && !isLate) return { ok: true };
+  const answer = clusterAnswerOf(obs, source);
+  // The target of a running plan is not Ready yet.
+  const isHealthy =
+    stale?.cause === 'apply' && state.running !== undefined ? answer.kind === 'Found' : isVrgReady(answer);
+  const isFenced = stale !== undefined && obs.hub.clusters[source]?.drCluster?.fenced === true;
+  if (stale?.isHeld !== true && action === 'Failover' && (!isHealthy || isFenced)) return { ok: true };
+  const seen =
+    stale === undefined
+      ? `${source} has become a healthy primary since the failover was requested`
+      : `${STALE_CAUSES[stale.cause]}, so it needs a new request to leave ${source}`;
+  return { ok: false, reason: 'SourceRecovered', cluster: source, seen };
 }
 
 /** F1: a fresh read shows that the target is confirmed Secondary or already primary. */

@@ -9,7 +9,7 @@ import { stepNameOf } from '../moves/plan.js';
 import type { PlacementState, RunningPlan, PlacementIntent } from '../state.js';
 import type { PlacementSequenceName } from '../terms.js';
 import { holdsStoppedVolumes } from '../upkeep/safe-deletion.js';
-import { checkRequestGate } from './request-gates.js';
+import { checkRequestGate, checkRequestIsWanted } from './request-gates.js';
 import type { PeerCopy } from '../../../api/placement/peer-copy.js';
 import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
 
@@ -76,6 +76,7 @@ export function freshReadsForRequest(state: PlacementState, desired: Desired<Pla
   const { running, clusters } = state;
   if (intent === undefined || clusters === undefined || !clusters.includes(intent.to)) return [];
   if (running === undefined && isSameIntent(state.settled, intent)) return [];
+  if (state.stale !== undefined) return state.stale.isHeld ? [] : [...clusters];
   if (running !== undefined && !WITH_GATE.has(resolutionOf(state, running, intent, desired, false)))
     return [];
   switch (intent.action) {
@@ -107,7 +108,16 @@ export function decidePlacementRequest(context: PlacementRequestContext): Placem
   }
   const intent = placementIntentOf(desired, state);
   if (intent === undefined) return { kind: 'handled' };
-  if (running !== undefined) return resolveConflict(context, running, intent);
+  if (running !== undefined) {
+    // Otherwise a sync could drop or reverse the plan, which passes no gate.
+    const wanted =
+      state.stale?.cause === 'apply'
+        ? checkRequestIsWanted(context, running.record.target, intent)
+        : undefined;
+    return wanted?.ok === false
+      ? { kind: 'wait', intent, wait: wanted }
+      : resolveConflict(context, running, intent);
+  }
   if (isSameIntent(state.settled, intent)) return { kind: 'handled', settled: intent };
   return decideWhileIdle(context, intent);
 }

@@ -39,7 +39,7 @@ const AWAITED: Partial<Record<StuckReason, string>> = {
   CopyIncomplete: '{cluster} has completed a sync',
   CopyOld: '{cluster} has completed a sync',
   SourceStillPrimary: 'you accept the loss or fail back to {cluster}',
-  SourceRecovered: 'you confirm or withdraw the failover from {cluster}',
+  SourceRecovered: 'you confirm or withdraw the move from {cluster}',
   RestorePending: '{cluster} has restored the volumes',
   ClaimsNotStored: 'the S3 store has every protected claim',
   ClaimsMissing: '{cluster} has every protected claim',

@@ -38,7 +38,7 @@ export function listWaitRecords({ state, waiting, request }: PlacementContext): 
       step,
       since,
       subjects: [request.target],
-      requests: [`${plan}/${step}/skip`],
+      requests: request.reason === 'SourceRecovered' ? [] : [`${plan}/${step}/skip`],
     });
   }
   if (refused !== undefined && running !== undefined)

@@ -113,9 +113,8 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
     todo: '`drover placement failover {name} {cluster} -n {namespace}` returns to the whole copy, and loses the writes since the failover; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` keeps the incomplete data, and overwrites {cluster}. Save what you need from the other side first',
   },
   SourceRecovered: {
-    means:
-      'a failover could not start in the middle of a relocation, whose target has since become a healthy primary',
-    todo: 'relocate to {cluster} to stay there, or repeat the failover with `--accept-loss`',
+    means: 'a move would leave a healthy primary, but its request has waited or an apply has repeated it',
+    todo: 'relocate to {cluster} to stay there, or request the move again with `drover placement`',
   },
   RestorePending: {
     means: 'the target has not restored the objects or the volumes yet',

@@ -18,8 +18,11 @@ import {
   describeDoubt,
   type PlacementMove,
   isEndOfTestStuck,
+  buildRenewal,
+  hasMoveBegun,
+  isRequestHeld,
 } from '../../../../api/placement/move.js';
-import { describeDeclaredAction, wouldPromoteTest } from '../../../../api/placement/promotion.js';
+import { wouldPromoteTest } from '../../../../api/placement/promotion.js';
 import { findPrimaryOutage } from '../../../../api/placement/waits.js';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { asWarning } from '../../../../api/core/warning.js';
@@ -54,9 +57,12 @@ import {
 } from './settings.js';
 import { findFailoverRisk, describeHeldLoss } from '../../../../api/placement/copy-risk.js';
 import { lacksData } from '../../../../api/placement/peer-copy.js';
+import { canWithdraw, leaveToSettle, withdrawMove } from './withdrawal.js';
 
 /** A shared watch may need a moment to show the version that caused a conflict. */
 const CONFLICT_PAUSE_MS = 200;
+/** A workflow that has just passed its gate records its plan within this time. */
+const PLAN_RECORD_MS = 2000;
 
 /** An attempt and the move that it requests. */
 interface MoveAttempt {
@@ -132,7 +138,8 @@ function checkMoveAllowed(
   const busy = `${object.name} is busy with ${describeMove(moveOf(control.spec))}: ${progressing?.message ?? ''}`;
   // A drill never interrupts a real move.
   const mustWait = move.action === 'Relocate' || attempt.task.run.fence !== undefined;
-  if (mustWait && progressing?.status === 'True') return { reason: 'PlacementBusy', message: busy };
+  if (mustWait && progressing?.status === 'True' && !(isRequestHeld(control) && move.action === 'Relocate'))
+    return { reason: 'PlacementBusy', message: busy };
   // While paused, an edit would be treated as a user's decision (P13.4).
   if (progressing?.reason === 'Paused')
     return {
@@ -192,7 +199,9 @@ async function run(moveAttempt: MoveAttempt): Promise<AttemptResult> {
     }
     ({ control } = waited);
   }
-  const annotations = buildMoveAnnotations(attempt, control, move);
+  const renewal = object.hasRequested(control) ? undefined : buildRenewal(control, move, attempt.kube.now());
+  const marks = buildMoveAnnotations(attempt, control, move);
+  const annotations = (marks ?? renewal) && { ...marks, ...renewal };
   if (!object.hasRequested(control) && !requestsMove(control.spec, move)) {
     const refusal = checkMoveAllowed(moveAttempt, control);
     if (refusal !== undefined) return refusalResult(refusal);
@@ -204,7 +213,19 @@ async function run(moveAttempt: MoveAttempt): Promise<AttemptResult> {
     control = await object.requestMove(control, move, { annotations });
   }
   const until = waitConditionOf(attempt, move.action);
-  return toAttemptResult(moveAttempt, await object.follow(control, move, until));
+  const watched = await object.follow(control, move, until);
+  if (
+    watched.kind === 'failed' &&
+    watched.reason === 'Timeout' &&
+    canWithdraw(attempt, watched.control, move)
+  ) {
+    const state = moveStateOf(watched.control, move, until);
+    return leaveToSettle(
+      attempt,
+      `the move did not begin in time${state.kind === 'done' ? '' : `: ${state.message}`}`,
+    );
+  }
+  return toAttemptResult(moveAttempt, watched);
 }
 
 function toAttemptResult(moveAttempt: MoveAttempt, watched: PlacementWatchResult): AttemptResult {
@@ -259,10 +280,21 @@ function outputsOf({ attempt, move }: MoveAttempt, control: DRPlacementControl):
   };
 }
 
-/** Only the watch has ended (P15.3). A request that is not visible may still be in flight. */
+/** A move that has begun goes on (P15.3). A request that is not visible may still be in flight. */
 async function settle(moveAttempt: MoveAttempt): Promise<AttemptResult> {
-  const { object } = moveAttempt;
+  const { attempt, object, move } = moveAttempt;
   const control = await object.read();
+  if (control !== undefined && (await withdrawMove(attempt, control, move))) {
+    await sleep(PLAN_RECORD_MS);
+    const now = await object.read();
+    if (now === undefined || !hasMoveBegun(now, move))
+      return {
+        kind: 'failed',
+        reason: 'Interrupted',
+        message: `the request to ${object.name} was withdrawn`,
+        effect: 'None',
+      };
+  }
   if (control === undefined || !object.hasRequested(control))
     return {
       kind: 'failed',
@@ -311,7 +343,12 @@ async function undo({ attempt, object }: MoveAttempt): Promise<AttemptResult> {
   const back: PlacementMove = forward.dryRun
     ? lastMoveOf(before)
     : { action: 'Relocate', cluster: previousPrimary, dryRun: false };
-  if (!object.hasRequested(control) && isAlreadyOnTarget(control, back)) return nothing;
+  const isWithdrawn =
+    requestsMove(control.spec, lastMoveOf(before)) &&
+    hasMoveBegun(control, lastMoveOf(before)) &&
+    !forward.dryRun &&
+    !requestsMove(control.spec, back);
+  if (!object.hasRequested(control) && (isAlreadyOnTarget(control, back) || isWithdrawn)) return nothing;
   const moveBack = { attempt, object, move: back };
   return requestsMove(control.spec, back)
     ? followMoveBack(moveBack, control)
@@ -391,10 +428,7 @@ async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding
     dryRun: true,
     annotations: buildMoveAnnotations(moveAttempt.attempt, control, move),
   });
-  const doubt =
-    describeTestDoubt(moveAttempt, control) ??
-    describeDoubt(control, move) ??
-    (move.action === 'Failover' ? describeDeclaredAction(control) : undefined);
+  const doubt = describeTestDoubt(moveAttempt, control) ?? describeDoubt(control, move);
   return doubt === undefined
     ? ok(
         `${object.name} would accept ${describeMove(move)}; last sync ${control.status?.lastGroupSyncTime ?? 'not known'}`,

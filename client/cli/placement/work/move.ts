@@ -1,4 +1,3 @@
-import { describeDeclaredAction } from '../../../../api/placement/promotion.js';
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { asWarning } from '../../../../api/core/warning.js';
 import { findRamenCondition, primaryClusterOf, vrgNamespaceOf } from '../../../../api/placement/control.js';
@@ -7,10 +6,11 @@ import {
   lastMoveOf,
   buildLossAcceptance,
   buildMovePatch,
-  describeDeclaredCluster,
   describeMove,
   type PlacementMove,
   type MoveWaitCondition,
+  buildRenewal,
+  isRequestHeld,
 } from '../../../../api/placement/move.js';
 import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
@@ -63,6 +63,7 @@ export async function movePlacement(
   const wanted = resolveMove(context, control, { ...args, name });
   if (
     !requestsMove(control.spec, wanted) ||
+    isRequestHeld(control) ||
     (options.acceptLoss === true && buildLossAcceptance(control, wanted))
   ) {
     const { warnings = [], ...prompt } = await buildIntent(context, loaded, verb, wanted);
@@ -101,13 +102,14 @@ export async function requestMove(
 ): Promise<DRPlacementControl> {
   const isRequested = requestsMove(control.spec, move);
   const acceptance = acceptLoss === true ? buildLossAcceptance(control, move) : undefined;
-  if (isRequested && acceptance === undefined) return control;
+  const renewal = buildRenewal(control, move, hub.kube.now());
+  if (isRequested && (acceptance ?? renewal) === undefined) return control;
   const { uid, generation } = control.metadata;
   if ((await hub.kube.get(key))?.metadata.generation !== generation)
     throw new CliError(`the spec of ${key.name} changed in the meantime; no move was requested`, {
       hints: ['repeat the command to see its current state'],
     });
-  const annotations = { ...buildChangeCause(describeMove(move), reason), ...acceptance };
+  const annotations = { ...buildChangeCause(describeMove(move), reason), ...acceptance, ...renewal };
   return hub.kube.patch(
     key,
     { metadata: { uid, annotations }, spec: isRequested ? undefined : buildMovePatch(move) },
@@ -192,10 +194,6 @@ async function buildIntent(
       ...(risk === undefined
         ? []
         : [asWarning(classifyMoveRisk(risk, move), oneLine(describeMoveRisk(risk, move, control)))]),
-      ...(verb === 'relocate' && control.spec.preferredCluster !== cluster
-        ? [describeDeclaredCluster(cluster)]
-        : []),
-      ...(isLeaving ? [describeDeclaredAction(control) ?? []].flat() : []),
       ...needed
         .filter((name) => availability.get(name) === false)
         .map((name) => asWarning('MoveWaits', `the move will wait until ${name} is available`)),

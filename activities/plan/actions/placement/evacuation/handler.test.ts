@@ -327,6 +327,26 @@ describe.concurrent('an evacuation in a plan', () => {
     },
   );
 
+  it('withdraws the requests that have not begun, and repeats them in a retry [P15.3]', async ({
+    expect,
+  }) => {
+    const { hub, run, settle } = await setUp(['moved', 'waits']);
+    hub.waiting.add('waits');
+    expect(await run({ timeoutMs: 500 })).toMatchObject({
+      kind: 'interrupted',
+      unsettled: true,
+      isFinal: true,
+    });
+    expect((await settle()).message).toBe(
+      '1 requested move will continue in the background; withdrew 1 request',
+    );
+    expect([...hub.controls.values()].map(({ spec }) => spec.action)).toEqual(['Failover', undefined]);
+    hub.waiting.clear();
+    hub.edit('waits', {});
+    expect(await run({ round: 1 })).toMatchObject({ kind: 'succeeded' });
+    expect(hub.controls.get('waits')).toMatchObject(TO_WEST);
+  });
+
   it('settles what an abandoned attempt requests after the cancel [P28.7]', async ({ expect }) => {
     const { run, settle } = await setUp(['a']);
     const settled = settle(3000);

@@ -2,7 +2,7 @@
 import { ANNOTATIONS } from '../../../../../api/core/group.js';
 import { isDrpcPaused } from '../../../../../api/placement/control.js';
 import { isManagedClusterAvailable } from '../../../../../api/placement/managed-objects.js';
-import { buildMovePatch, requestsMove } from '../../../../../api/placement/move.js';
+import { buildMovePatch, requestsMove, isRequestHeld } from '../../../../../api/placement/move.js';
 import { DRPC } from '../../../../../api/placement/names.js';
 import {
   listPlacementClusters,
@@ -119,7 +119,8 @@ async function patchUnchangedSpec(
   const key = placementKeyOf(control);
   const { uid, generation } = control.metadata;
   const spec = requestsMove(control.spec, move) ? undefined : buildMovePatch(move);
-  const marked = { ...annotations, ...(spec && { [ANNOTATIONS.key]: attempt.key }) };
+  const isOwn = spec !== undefined || isRequestHeld(control);
+  const marked = { ...annotations, ...(isOwn && { [ANNOTATIONS.key]: attempt.key }) };
   let { resourceVersion } = control.metadata;
   for (let conflicts = 0; ; conflicts += 1) {
     if (!dryRun) attempt.beforeEffect();

@@ -77,7 +77,7 @@ export function concludeMoves(
     return {
       ...failed,
       reason: 'Timeout',
-      message: `not done after ${formatDuration(task.timeoutMs)}, and the requested moves continue: ${message}`,
+      message: `not done after ${formatDuration(task.timeoutMs)}, and the moves that have begun continue: ${message}`,
     };
   if (ending !== 'finished') return { ...failed, reason: ending.reason, message: ending.message };
   const isHeld = all?.every(isAvailable) === true && all.some(({ risk }) => risk?.isHeld);

@@ -6,6 +6,7 @@ import {
   moveOf,
   type MoveWaitCondition,
   type PlacementMove,
+  buildRenewal,
 } from '../../../../../api/placement/move.js';
 import { describeBadPriority } from '../../../../../api/placement/priority.js';
 import {
@@ -151,7 +152,7 @@ function queueMove(
   move: PlacementMove,
   selection: EvacuationSelection,
 ): MoveProgress {
-  const annotations = selection.annotate(control, move);
+  const annotations = { ...selection.annotate(control, move), ...buildRenewal(control, move, Date.now()) };
   return { stage: 'queued', request: { control, move, annotations } };
 }
 

@@ -22,7 +22,6 @@ import { LOSS_WARNING, requestMove, type PlacementMoveOptions } from '../move.js
 import { selectPlacements, sendToEach, type PlacementSelection } from './selection.js';
 import { watchEvacuation, type WatchedPlacement } from './watch.js';
 import { classifyMoveRisk, describeMoveRisk, findCopyRisk } from '../../../../../api/placement/copy-risk.js';
-import { describeDeclaredCluster } from '../../../../../api/placement/move.js';
 
 type EvacuateOptions = PlacementMoveOptions & SelectionOptions & { action: PlacementAction };
 
@@ -103,8 +102,6 @@ function buildPrompt(
         : warn(classifyMoveRisk(risk, move), describeMoveRisk(risk, move, control))),
     ];
   });
-  if (!isFailover && moves.some(({ control }) => control.spec.preferredCluster === from))
-    warnings.push(describeDeclaredCluster('the peer'));
   if (isFailover && available.includes(from))
     warnings.push(
       asWarning(

@@ -21,6 +21,8 @@ export class FakeHub {
   readonly unavailable = new Set<string>();
   /** The names whose spec was patched, in order. */
   readonly patched: string[] = [];
+  /** The names whose moves do not begin. */
+  readonly waiting = new Set<string>();
   reads = 0;
   beforePatch?: (name: string) => void;
   afterPatch?: (name: string) => void;
@@ -44,8 +46,9 @@ export class FakeHub {
     const { cluster, dryRun } = moveOf(control.spec);
     metadata.generation = (metadata.generation ?? 0) + (patch.spec ? 1 : 0);
     metadata.resourceVersion = `${metadata.resourceVersion ?? ''}1`;
+    metadata.annotations = merge(metadata.annotations, patch.metadata?.annotations);
+    if (this.waiting.has(name)) return;
     metadata.annotations = merge(metadata.annotations, {
-      ...patch.metadata?.annotations,
       [PLACEMENT_ANNOTATIONS.plan]: JSON.stringify({
         ...SAMPLE_PLACEMENT_PLAN,
         target: cluster,
@@ -65,6 +68,8 @@ export class FakeHub {
       })),
     };
   }
+
+  now = Date.now;
 
   list(): Promise<unknown> {
     this.reads += 1;

@@ -1,0 +1,37 @@
+/** Who has requested the move in a spec, and when (P9.6, P9.7). Pure. */
+import { isObject } from '../core/json.js';
+import { PLACEMENT_ANNOTATIONS } from './names.js';
+import { MAX_MOVE_REQUEST_AGE_MS } from './requests.js';
+import type { DRPlacementControl } from './types.js';
+
+type FieldOwner = NonNullable<DRPlacementControl['metadata']['managedFields']>[number];
+
+const MOVE_FIELDS = ['action', 'failoverCluster', 'preferredCluster'] as const;
+const MAX_AHEAD_MS = 300_000;
+/** Clients that write a whole manifest without a server-side apply. */
+const MANIFEST_WRITERS =
+  /^(kubectl-client-side-apply|kubectl-replace|argocd-controller|helm(-controller)?|kapp)$/;
+const LAST_APPLIED = 'f:kubectl.kubernetes.io/last-applied-configuration';
+
+const owns = ({ fieldsV1 }: FieldOwner, ...path: string[]): boolean =>
+  path.reduce<unknown>((fields, key) => (isObject(fields) ? fields[key] : undefined), fieldsV1) !== undefined;
+
+const appliesManifests = (owner: FieldOwner): boolean =>
+  owner.operation === 'Apply' ||
+  MANIFEST_WRITERS.test(owner.manager ?? '') ||
+  owns(owner, 'f:metadata', 'f:annotations', LAST_APPLIED);
+
+/** The fields of a move whose value only an apply has set. The API server records that, so it needs no webhook. */
+export const listAppliedFields = ({ metadata }: DRPlacementControl): string[] =>
+  MOVE_FIELDS.filter((field) => {
+    const owners = (metadata.managedFields ?? []).filter((owner) => owns(owner, 'f:spec', `f:${field}`));
+    return owners.length > 0 && owners.every(appliesManifests);
+  });
+
+/** The object's request time, unless it is too old or too far ahead to stand for a request. */
+export function findFreshRequestTime({ metadata }: DRPlacementControl, now: number): string | undefined {
+  const at = Date.parse(metadata.annotations?.[PLACEMENT_ANNOTATIONS.requestedAt] ?? '');
+  return now - at <= MAX_MOVE_REQUEST_AGE_MS && at - now <= MAX_AHEAD_MS
+    ? new Date(at).toISOString()
+    : undefined;
+}
