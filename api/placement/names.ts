@@ -78,6 +78,10 @@ export const PLACEMENT_ANNOTATIONS = {
   requests: `${GROUP}/requests`,
   /** Allows deletion of the object even if its workflow is unreachable (P12.4). */
   forceDelete: `${GROUP}/force-delete`,
+  /** On the ManifestWorks of fences, followed by the UID of a DRPlacementControl whose workload may still run (P23.5). */
+  writerPrefix: `${GROUP}/writer.`,
+  /** Set by users on a DRCluster: the generation that may unfence it without proof that its workloads have stopped. */
+  workloadsStopped: `${GROUP}/workloads-stopped`,
   /** On MaintenanceMode ManifestWorks, followed by the UID of a DRPlacementControl that needs the mode (P14.3). */
   claimPrefix: `${GROUP}/claim.`,
 } as const;

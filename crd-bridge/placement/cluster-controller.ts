@@ -7,7 +7,7 @@ import {
   clusterIdOf,
   isClassViewName,
 } from '../../api/placement/cluster-classes.js';
-import { findRamenCondition } from '../../api/placement/control.js';
+import { findRamenCondition, primaryClusterOf } from '../../api/placement/control.js';
 import { isManagedClusterAvailable } from '../../api/placement/managed-objects.js';
 import {
   DR_CLUSTER_WORK_NAME,
@@ -42,6 +42,7 @@ import {
 } from './ramen-entity.js';
 import { watchRamenSettings } from './settings-watch.js';
 import { FAILURE_EVENT } from '../../api/core/warning.js';
+import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
 
 export function createDrClusterController(deps: PlacementControllerDeps): Controller {
   const settings = watchRamenSettings(deps, () => deps.caches.clusters.list().map(keyOf));
@@ -120,7 +121,7 @@ function mergeStatus(cluster: DRCluster, update: DrClusterUpdate): DRCluster['st
 const OWN_WORKS = new Set([DR_CLUSTER_WORK_NAME, CLUSTER_CONFIG_WORK_NAME]);
 
 function clusterRefreshTriggers(deps: PlacementControllerDeps): WatchHandler[] {
-  const { clusters, decisions, managed, policies, views, works } = deps.caches;
+  const { clusters, controls, decisions, managed, policies, views, works } = deps.caches;
   const fencing = (): string[] =>
     clusters
       .list()
@@ -158,5 +159,11 @@ function clusterRefreshTriggers(deps: PlacementControllerDeps): WatchHandler[] {
       (cluster) => [keyOf(cluster), ...fencing()],
     ),
     enqueueOnFieldChange(decisions, ({ status }) => status?.decisions, fencing),
+    // The fence records the applications that have left its cluster, until their cleanup ends (P23.5).
+    enqueueOnFieldChange(
+      controls,
+      (control) => [recordedPlanOf(control)?.done, primaryClusterOf(control)],
+      () => [...fenced(), ...fencing()],
+    ),
   ];
 }

@@ -104,7 +104,7 @@ describe.concurrent('on healthy clusters', LONG_TIMEOUT, () => {
 describe('on faulty clusters', LONG_TIMEOUT, () => {
   afterEach(() => env.reset());
 
-  it('waits for fencing in a Metro failover, and keeps the fence while the old primary could write (Ramen 619) [P6.1] [P14.2]', async () => {
+  it('waits for fencing in a Metro failover, and keeps the fence while the old primary could write (Ramen 619) [P6.1] [P14.2] [P23.5]', async () => {
     const app = await new TestApplication(env, 'metro').deploy({
       storageClass: 'metro',
       spec: { drPolicyRef: { name: 'metro' } },
@@ -128,7 +128,12 @@ describe('on faulty clusters', LONG_TIMEOUT, () => {
       status: 'True',
       message: 'still fenced',
     });
-    await env.east.updateSettings({ partition: false });
+    // Its decision is gone at F9, but its pods take a while to stop.
+    await env.east.updateSettings({ partition: false, podStop: 15_000 });
+    await app.waitForCondition('Stuck', 'VolumesInUse');
+    expect(await app.decisions()).toEqual(['west']);
+    expect(findRamenCondition(await env.hub.get<DRCluster>(east), 'Fenced')?.message).toBe('still fenced');
+    await env.east.updateSettings({ podStop: 0 });
     await app.waitUntilIdleOn('west');
     expect(findRamenCondition(await reaches('Unfenced'), 'Clean')?.status).toBe('True');
     await app.relocate('east');

@@ -23,6 +23,7 @@ import { hasAllFields } from '../hub-objects.js';
 import { buildOperatorManifests } from './operator-manifests.js';
 import { reconcileS3Secrets } from '../stores/s3-secrets.js';
 import { readRamenSettings } from '../settings.js';
+import { recordFenceHolders } from './fence-holders.js';
 
 const MAX_ATTEMPTS = 3;
 const MAX_ERROR_LENGTH = 1000;
@@ -32,6 +33,11 @@ type Part = () => Promise<ClusterProblem[] | void>;
 
 /** Returns what is not as wanted yet. For a DRCluster that is being deleted, that is what has not been removed. */
 export async function configureCluster(hub: PlacementHubClient, name: string): Promise<ClusterProblem[]> {
+  const unrecorded = await runPart(() => recordFenceHolders(hub, name));
+  return [...(await writeConfiguration(hub, name)), ...unrecorded];
+}
+
+async function writeConfiguration(hub: PlacementHubClient, name: string): Promise<ClusterProblem[]> {
   const [drCluster, managed, policies, read] = await Promise.all([
     hub.drCluster(name),
     hub.managedCluster(name),

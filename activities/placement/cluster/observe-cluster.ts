@@ -1,5 +1,4 @@
 /** `placement.observeDrCluster`: reads the hub's state of a DRCluster (P14.2, P14.3). */
-import { isFencedNow } from '../../../api/placement/fenced.js';
 import { isManagedClusterAvailable, viewState } from '../../../api/placement/managed-objects.js';
 import { DR_CLUSTER_WORK_NAME, DRPC, NO_S3, RAMEN_API } from '../../../api/placement/names.js';
 import { isMetro } from '../../../api/placement/policy.js';
@@ -21,11 +20,11 @@ import { missingManagedCluster } from './config.js';
 import { readCidrValidation } from './fence-plan.js';
 import { observeFences } from './observe-fence.js';
 import type { PlacementHubClient } from '../hub.js';
-import { decisionFacts } from '../decision.js';
 import { recordedPlanOf } from '../../../api/placement/recorded-plan.js';
 import { ensureView } from '../observe/views.js';
 import { readRamenSettings } from '../settings.js';
 import { withS3Profile, type S3StoreContext } from '../stores/store.js';
+import { findFenceHolder } from './fence-holders.js';
 
 export async function observeDrCluster(
   stores: S3StoreContext,
@@ -53,7 +52,14 @@ export async function observeDrCluster(
   // without a plan.
   const modes = await listMaintenanceWorks(hub, name);
   const drpcs = modes.length > 0 || fence !== undefined ? await hub.list<DRPlacementControl>(DRPC) : [];
-  const heldBy = fence === undefined ? undefined : await findFenceHolder(hub, name, drpcs);
+  const isDeleting = drCluster?.metadata.deletionTimestamp !== undefined;
+  const isLifted =
+    fence !== undefined &&
+    drCluster !== undefined &&
+    (isDeleting || drCluster.spec.clusterFence !== 'Fenced');
+  const heldBy = isLifted ? await findFenceHolder(hub, drCluster, drpcs) : undefined;
+  // The deletion of a lost cluster must end, so it leaves a fence that is still needed (P23.5).
+  const leavesFence = isDeleting && own.length === 0 && heldBy !== undefined;
   return {
     at,
     leaseHeld,
@@ -68,7 +74,7 @@ export async function observeDrCluster(
     ...(work !== undefined && { clusterWork: clusterWorkFacts(work) }),
     ...(problem !== undefined && { problem }),
     fenceable,
-    ...(fence !== undefined && { fence }),
+    ...(fence !== undefined && !leavesFence && { fence }),
     ...(heldBy !== undefined && { heldBy }),
     maintenanceModes: await readMaintenanceModes(hub, name, { works: modes, drpcs }),
   };
@@ -118,30 +124,6 @@ async function probeStore(
   const listed = await withS3Profile(stores, profile, (store, signal) => store.list(signal));
   if ('kind' in listed) return { kind: 'Failed', message: listed.message };
   return listed.ok ? { kind: 'Listed' } : { kind: 'Failed', message: listed.message };
-}
-
-/** Finds the DRPlacementControl that still needs the fence because two clusters would otherwise write (P14.2). */
-async function findFenceHolder(
-  hub: PlacementHubClient,
-  name: string,
-  drpcs: readonly DRPlacementControl[],
-): Promise<string | undefined> {
-  for (const { metadata, spec } of drpcs) {
-    const plan = recordedPlanOf({ metadata });
-    if (plan?.action !== 'Failover' || plan.dryRun || plan.target === name || !plan.clusters.includes(name))
-      continue;
-    if (plan.done !== undefined && plan.done !== 'Abandoned') continue;
-    const place = { namespace: metadata.namespace ?? '', name: spec.placementRef.name ?? '' };
-    const { retained } = decisionFacts(await hub.decisions(place));
-    if (retained.includes(name) && !(await isFenced(hub, plan.target)))
-      return `DRPlacementControl ${metadata.namespace ?? ''}/${metadata.name}`;
-  }
-  return undefined;
-}
-
-async function isFenced(hub: PlacementHubClient, name: string): Promise<boolean> {
-  const found = await hub.drCluster(name);
-  return found !== undefined && isFencedNow(found);
 }
 
 async function readMaintenanceModes(

@@ -87,6 +87,8 @@ export interface ModelCluster {
   isStale?: boolean;
   /** The cluster has not synced since it became primary. */
   isUnsynced?: boolean;
+  /** The ticks for which the workload keeps running after its decision is gone. */
+  lingersFor?: number;
   /** The VRG agent is removing virtual machines. */
   isCleaningUp?: true;
   view?: { vrg?: Vrg };
@@ -336,6 +338,7 @@ export function reconcileWorkload(world: PlacementWorld, name: ModelClusterName)
     return;
   }
   if (!cluster.workload) return;
+  if (cluster.lingersFor) return void (cluster.lingersFor -= 1);
   cluster.workload = false;
   if (cluster.pvc === 'there') cluster.pvc = 'deleting';
 }

@@ -3,6 +3,7 @@ import type { DrClusterDesired, DrClusterUpdate, PlacementCondition, PlacementEv
 import type { PlacementMutation, RemoveTask } from '../contract/activities.js';
 import type { DrClusterObservation } from '../contract/cluster.js';
 import { FAILURE_EVENT } from '../../../api/core/warning.js';
+import { PLACEMENT_ANNOTATIONS } from '../../../api/placement/names.js';
 
 interface Fencing {
   phase: NonNullable<DrClusterUpdate['phase']>;
@@ -126,7 +127,7 @@ function unfencing(obs: DrClusterObservation, condition: ConditionBuilder, wasFe
     const fenced = condition('True', 'Fenced', 'still fenced');
     // Once unfenced, the cluster would write concurrently with the one that took over.
     if (obs.heldBy !== undefined) {
-      const message = `the cluster stays fenced because ${obs.heldBy} may still be writing there, which would cause a split brain`;
+      const message = `the cluster stays fenced because ${obs.heldBy} may still be writing there, which would cause a split brain; if you have stopped its workload on this cluster, annotate this DRCluster with ${PLACEMENT_ANNOTATIONS.workloadsStopped}=${obs.generation}`;
       return {
         ...base,
         writes: [],

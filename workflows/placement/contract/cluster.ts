@@ -58,10 +58,7 @@ export interface DrClusterObservation {
     /** `peer` is not a Metro peer, so this fence does not cut the cluster off from its storage. */
     isMisplaced?: true;
   };
-  /**
-   * A failover away from this cluster that blocks unfencing: it has not made the write of F9, and the other cluster is
-   * not fenced and has an unretained decision.
-   */
+  /** An application that blocks unfencing, because its workload may still run on this cluster (P23.5). */
   heldBy?: string;
   /** The MaintenanceMode ManifestWorks in the cluster's namespace, read from their views. */
   maintenanceModes: {
