@@ -6,7 +6,7 @@ import { RAMEN_ANNOTATIONS, vrgWorkName } from '../../api/placement/names.js';
 import type { DRCluster, DRPlacementControl, DRPolicy } from '../../api/placement/types.js';
 import type { ApplicationDestination } from '../../api/placement/validate.js';
 import type { PlacementSite } from '../../workflows/placement/contract/activities.js';
-import { findApplicationDestination } from './application-sets.js';
+import { findApplicationDestination } from '../../api/placement/application-sets.js';
 import { drpcObjectNames, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
 import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
 

@@ -37,7 +37,7 @@ import {
   type PlacementRule,
   type UserPlacement,
 } from '../../api/placement/placement-rule.js';
-import type { ApplicationSet } from './application-sets.js';
+import type { ApplicationSet } from '../../api/placement/application-sets.js';
 
 type SettingsConfigMap = { data?: Record<string, string> };
 

@@ -3,7 +3,7 @@ import { asWarning } from '../../../../api/core/warning.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import { listManagedClusters } from './clusternet.js';
 import { renderGlobalizationSpec } from '../../../../api/plan/actions/clusternet-body.js';
-import { evaluateSelector } from '../../../core/label-selector.js';
+import { evaluateSelector } from '../../../../api/core/label-selector.js';
 import type { ObjectHandlerOptions } from '../objects/object-action.js';
 import type { ObjectHandler } from '../objects/object-handler.js';
 import { createOverrideHandler } from './override-object.js';

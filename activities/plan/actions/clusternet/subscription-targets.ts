@@ -4,7 +4,7 @@ import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { bindingOf, isReachable } from './clusternet.js';
 import type { ManagedCluster } from './clusternet.js';
-import { evaluateSelector } from '../../../core/label-selector.js';
+import { evaluateSelector } from '../../../../api/core/label-selector.js';
 
 /** The clusters that the subscribers select, or why the subscribers are rejected. */
 export type SubscriberTargets =

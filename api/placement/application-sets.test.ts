@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { RAMEN_LABELS } from '../../api/placement/names.js';
+import { RAMEN_LABELS } from './names.js';
 import { findApplicationDestination, type ApplicationSet } from './application-sets.js';
 
 const key = RAMEN_LABELS.placement;

@@ -1,8 +1,8 @@
 /** Finds the namespace to which Argo CD deploys the application of a Placement (P1.6). Pure. */
-import { objectsInList } from '../../api/placement/managed-objects.js';
-import { RAMEN_LABELS, placementDecisionName } from '../../api/placement/names.js';
-import type { LabelSelector } from '../../api/placement/types.js';
-import type { ApplicationDestination } from '../../api/placement/validate.js';
+import { objectsInList } from './managed-objects.js';
+import { RAMEN_LABELS, placementDecisionName } from './names.js';
+import type { LabelSelector } from './types.js';
+import type { ApplicationDestination } from './validate.js';
 import { evaluateSelector } from '../core/label-selector.js';
 
 interface Template {

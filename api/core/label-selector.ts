@@ -1,4 +1,4 @@
-import { isObject } from '../../api/core/json.js';
+import { isObject } from './json.js';
 
 /** The result of evaluating a label selector against one set of labels. */
 export type SelectorResult = { ok: true; matches: boolean } | { ok: false; message: string };
