@@ -24,7 +24,7 @@ import type {
   PlacementDecision,
 } from '../../api/placement/types.js';
 import type { KubeClient } from '../../kube/client.js';
-import { isKindNotFound, KubeError } from '../../kube/error.js';
+import { isKindNotFound, KubeError, isForbidden } from '../../kube/error.js';
 import type { ObjectKey } from '../../kube/object.js';
 import { withIdentityCheck } from '../core/identity.js';
 import type { PlacementDeps } from './deps.js';
@@ -38,6 +38,7 @@ import {
   type UserPlacement,
 } from '../../api/placement/placement-rule.js';
 import type { ApplicationSet } from '../../api/placement/application-sets.js';
+import type { GitOpsObject, ListGitOpsObjects } from '../../api/placement/deployed-claims.js';
 
 type SettingsConfigMap = { data?: Record<string, string> };
 
@@ -72,6 +73,8 @@ export interface PlacementHubClient {
   countViews(cluster: string): Promise<number>;
   /** With `mayRecall`, the list may be two seconds old. Otherwise each request of a crowd would list all the others' sets. */
   applicationSets(namespace: string, mayRecall: boolean): Promise<ApplicationSet[]>;
+  /** Up to two seconds old, for the same reason. */
+  gitOpsObjects(namespace: string): ListGitOpsObjects;
   /** Lists a cluster's ManifestWorks that have the MaintenanceMode label. */
   modeWorks(cluster: string): Promise<ManifestWork[]>;
   /** Returns whether Ramen's hub operator holds its Lease, and when it last renewed it (P1.4). */
@@ -246,6 +249,12 @@ export function createPlacementHubClient(
       const read = (): Promise<ApplicationSet[]> => deps.share(key, () => common.list(type, { namespace }));
       return deps.recent({ key, read, mayRecall: mayRecallSets, isCacheable: () => mayRecallSets });
     },
+    gitOpsObjects: (namespace) => (type) => {
+      const key = `deployed/${type.kind}/${namespace}`;
+      const read = (): Promise<GitOpsObject[]> =>
+        deps.share(key, () => common.list<GitOpsObject>(type, { namespace }).catch(ignoreForbidden));
+      return deps.recent({ key, read, mayRecall: true, isCacheable: () => true });
+    },
     modeWorks: (cluster) =>
       deps.share(`modes/${cluster}`, () =>
         common.list<ManifestWork>(
@@ -297,4 +306,10 @@ async function ignoreMissingCrd<T>(request: () => Promise<T | undefined>): Promi
     if (isKindNotFound(error)) return undefined;
     throw error;
   }
+}
+
+/** The permissions of an earlier release must stop no move. */
+function ignoreForbidden(error: unknown): never[] {
+  if (isForbidden(error)) return [];
+  throw error;
 }

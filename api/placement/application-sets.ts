@@ -42,7 +42,10 @@ export function findApplicationDestination(
   return destinations.find(({ kind }) => kind === 'ambiguous') ?? first ?? destinations[0];
 }
 
-function usesPlacement({ clusterDecisionResource, matrix, merge }: Generator, placement: string): boolean {
+export function usesPlacement(
+  { clusterDecisionResource, matrix, merge }: Generator,
+  placement: string,
+): boolean {
   if (objectsInList((matrix ?? merge)?.generators).some((child) => usesPlacement(child, placement)))
     return true;
   if (!clusterDecisionResource) return false;

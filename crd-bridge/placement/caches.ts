@@ -18,8 +18,11 @@ import type {
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { CacheFactory } from '../core/caches.js';
 import { PLACEMENT_RULE, type PlacementRule } from '../../api/placement/placement-rule.js';
+import { createDeployedClaims, type DeployedClaims } from './deployed-claims.js';
+import type { KubeClient } from '../../kube/client.js';
 
-export const createPlacementCaches = (cache: CacheFactory): PlacementCaches => ({
+export const createPlacementCaches = (cache: CacheFactory, kube: KubeClient): PlacementCaches => ({
+  deployed: createDeployedClaims(kube),
   controls: cache<DRPlacementControl>(DRPC),
   policies: cache<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
   clusters: cache<DRCluster>({ apiVersion: RAMEN_API, kind: 'DRCluster' }),
@@ -45,6 +48,7 @@ export interface PlacementCaches {
   rules: Informer<PlacementRule>;
   works: Informer<ManifestWork>;
   views: Informer<ManagedClusterView>;
+  deployed: DeployedClaims;
 }
 
 const withoutManagedFields = <M extends Cacheable['metadata']>(metadata: M): M => ({

@@ -35,9 +35,12 @@ import { describeSpentSnapshots } from '../../api/placement/volsync.js';
 import { COPY_AT_RISK, toCopyRisk } from '../../api/placement/copy-risk.js';
 import { describePeerCopy, type PeerCopy } from '../../api/placement/peer-copy.js';
 import { observePeerCopy } from './peer-copy.js';
+import { findUnprotectedClaims } from '../../api/placement/deployed-claims.js';
+import { formatTruncatedList } from '../../api/core/text.js';
 
 const OCCASIONAL = ['PrimaryUnreachable', COPY_AT_RISK];
 const MAX_PVCS = 1000;
+const MAX_NAMED_CLAIMS = 10;
 const MAX_SKEW_MS = 60_000;
 
 /**
@@ -97,7 +100,7 @@ const BEING_DELETED = 'The DRPlacementControl is being deleted.';
 /** Adds what the bridge knows better than the workflow: the protection, and a deletion that waits for a plan (P10.7). */
 export function applyObservedStatus(
   control: DRPlacementControl,
-  caches: Pick<PlacementCaches, 'managed' | 'views'>,
+  caches: Pick<PlacementCaches, 'managed' | 'views' | 'deployed'>,
   now: string,
 ): DrpcStatus {
   const primary = primaryClusterOf(control);
@@ -145,7 +148,7 @@ function reportCopy(control: DRPlacementControl, copy: PeerCopy | undefined): Ra
 /** Sets the Protected condition, resourceConditions and the last sync from the view of the primary cluster (P10.5). */
 function applyProtectionStatus(
   control: DRPlacementControl,
-  caches: Pick<PlacementCaches, 'managed' | 'views'>,
+  caches: Pick<PlacementCaches, 'managed' | 'views' | 'deployed'>,
   { copy, now }: { copy: PeerCopy | undefined; now: string },
 ): DrpcStatus {
   const { metadata, status } = control;
@@ -191,6 +194,11 @@ function applyProtectionStatus(
   if (ok && copy !== undefined && copy.kind !== 'Current') {
     const [is, why] = PROTECTION_BY_COPY[copy.kind];
     return { ...withProtected(is, why, describePeerCopy(copy)), ...statusFromVrg(vrg, control) };
+  }
+  const unprotected = ok ? findUnprotectedClaims(caches.deployed.get(control), control, vrg) : [];
+  if (unprotected.length > 0) {
+    const risk = `a move would delete the deployed claims ${formatTruncatedList(unprotected, MAX_NAMED_CLAIMS)}, which spec.pvcSelector does not select`;
+    return { ...withProtected('False', 'Error', risk), ...statusFromVrg(vrg, control) };
   }
   return { ...withProtected(ok ? 'True' : 'False', reason, message), ...statusFromVrg(vrg, control) };
 }

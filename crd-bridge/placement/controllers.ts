@@ -18,7 +18,7 @@ const LEASE_POLL_MS = 3000;
 /** Returns no controllers unless `--systems` includes placement. */
 export function createPlacementControllers(services: Services): Controller[] {
   if (!services.config.systems.includes('placement')) return [];
-  const caches = createPlacementCaches(services.cache);
+  const caches = createPlacementCaches(services.cache, services.kube);
   const lease = createLeaseGate(services, caches);
   const deps: PlacementControllerDeps = {
     ...services,

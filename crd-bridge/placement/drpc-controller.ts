@@ -49,6 +49,7 @@ import { observePeerCopy } from './peer-copy.js';
 import { isObject } from '../../api/core/json.js';
 
 const MAX_REQUEUE_MS = 86_400_000;
+const ERROR_RECHECK_MS = 30_000;
 /** Only a workflow that no worker can run takes this long. */
 const MAX_TURN_MS = 120_000;
 
@@ -61,6 +62,7 @@ export function createDrpcController(deps: PlacementControllerDeps): Controller 
     reconcile: () => Promise<number | undefined>,
   ): Promise<number | undefined> {
     await deleteWithPlacement(deps, control);
+    await caches.deployed.refresh(control);
     await writer.status(caches.controls, refOf(control), (current) =>
       drpcStatusSequence(current, Date.now()) === undefined
         ? undefined
@@ -69,6 +71,12 @@ export function createDrpcController(deps: PlacementControllerDeps): Controller 
     const requeueMs = await requests.around(control, reconcile);
     await clearProblem(deps, control);
     if (hasHastyView(caches, control)) turns.wake(keyOf(control));
+    // A claim that leaves Git changes no view.
+    if (
+      findRamenCondition(caches.controls.get(control.metadata.namespace, control.metadata.name), 'Protected')
+        ?.reason === 'Error'
+    )
+      return Math.min(requeueMs ?? MAX_REQUEUE_MS, ERROR_RECHECK_MS);
     // A primary that has stopped syncing changes no view.
     const { oldAt } = observePeerCopy(control, caches, Date.now()) ?? {};
     return oldAt === undefined ? requeueMs : Math.min(requeueMs ?? MAX_REQUEUE_MS, oldAt - Date.now() + 1000);

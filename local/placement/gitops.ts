@@ -32,6 +32,8 @@ interface Application extends KubeObject {
 export function createGitopsAgent(context: SimAgentContext): SimAgent {
   const { hub, link, log } = context;
   const common = { kube: hub, link, log };
+  /** The version of each application whose resources are listed on the hub. */
+  const reported = new Map<string, string | undefined>();
   const queue = createSimWorkQueue({ name: 'application', log, handle: (key) => reconcile(key) });
   const applications = createSimCache<Application>({
     ...common,
@@ -81,7 +83,11 @@ export function createGitopsAgent(context: SimAgentContext): SimAgent {
     // they are.
     if (matching.length === 0) return undefined;
     const isHere = matching.flat().some(({ clusterName }) => clusterName === context.cluster);
-    return isHere ? deploy(context, application) : undeploy(context, application);
+    if (!isHere) return undeploy(context, application);
+    const requeueMs = await deploy(context, application);
+    if (reported.get(key) !== application.metadata.resourceVersion) await report(context, application);
+    reported.set(key, application.metadata.resourceVersion);
+    return requeueMs;
   }
   return {
     run: (signal) => Promise.all([applications, decisions, rules, queue].map((part) => part.run(signal))),
@@ -133,6 +139,25 @@ async function deploy({ own }: SimAgentContext, application: Application): Promi
       await own.patch(key, { metadata: { labels: object.metadata.labels } }, { kind: 'merge' });
   }
   return RESYNC_MS;
+}
+
+/** Lists the application's resources on the hub, as OCM's subscription controller does. */
+async function report({ hub }: SimAgentContext, application: Application): Promise<void> {
+  const { name, namespace, labels } = application.metadata;
+  const metadata = { name, namespace };
+  const resources = objectsOf(application).flatMap(({ key, object }) =>
+    object.metadata.annotations?.[KEEP] === undefined ? key : [],
+  );
+  const placement = { placementRef: { name: labels?.[SIM_APPLICATION_LABEL] } };
+  for (const object of [
+    { ...SIM_KINDS.appReport, metadata, reportType: 'Application', resources },
+    { ...SIM_KINDS.appSubscription, metadata, spec: { placement } },
+  ])
+    await hub.patch({ apiVersion: object.apiVersion, kind: object.kind, ...metadata }, object, {
+      kind: 'apply',
+      fieldManager: 'gitops',
+      force: true,
+    });
 }
 
 function ignoreAlreadyExists(error: unknown): void {

@@ -20,6 +20,8 @@ export const SIM_KINDS = {
   namespace: { apiVersion: 'v1', kind: 'Namespace' },
   secret: { apiVersion: 'v1', kind: 'Secret' },
   placementRule: { apiVersion: 'apps.open-cluster-management.io/v1', kind: 'PlacementRule' },
+  appSubscription: { apiVersion: 'apps.open-cluster-management.io/v1', kind: 'Subscription' },
+  appReport: { apiVersion: 'apps.open-cluster-management.io/v1alpha1', kind: 'SubscriptionReport' },
   policy: { apiVersion: 'policy.open-cluster-management.io/v1', kind: 'Policy' },
   binding: { apiVersion: 'policy.open-cluster-management.io/v1', kind: 'PlacementBinding' },
   subscription: { apiVersion: 'operators.coreos.com/v1alpha1', kind: 'Subscription' },

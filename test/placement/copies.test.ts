@@ -167,3 +167,38 @@ it('names a claim that never synced, and goes on once it is deleted [P27.6]', LO
   expect(primaryClusterOf(await app.until(isDrpcIdle))).toBe('west');
   await app.remove();
 });
+
+it(
+  'does not relocate a claim that the selector misses, until it is selected [P18.11]',
+  LONG_TIMEOUT,
+  async () => {
+    const app = await new TestApplication(env, 'uploads').deploy();
+    const { namespace } = app;
+    const { data } = sampleApplication(namespace) as { data: { manifests: string } };
+    const claim = JSON.parse(data.manifests.split('\n')[0]!) as { metadata: { labels: object } };
+    const deployWith = (labels: object) => {
+      const uploads = JSON.stringify({ ...claim, metadata: { name: 'uploads', labels } });
+      const manifests = `${data.manifests}\n---\n${uploads}`;
+      return env.hub.patch(
+        { ...SIM_KINDS.configMap, namespace, name: 'app' },
+        { data: { manifests } },
+        { kind: 'merge' },
+      );
+    };
+    await deployWith({});
+    expect(await app.waitForCondition('Protected', 'Error')).toContain(`${namespace}/uploads`);
+    await app.relocate('west');
+    expect(await app.waitForCondition('Stuck', 'NoClaimsProtected')).toContain(`${namespace}/uploads`);
+    const key = { ...SIM_KINDS.claim, namespace, name: 'uploads' };
+    const readVolumeOn = async (site: 'east' | 'west') =>
+      (await env[site].kube.get<{ spec: { volumeName?: string } }>(key))?.spec.volumeName;
+    const volume = await poll(() => readVolumeOn('east'), Boolean);
+    expect(await app.decisions()).toEqual(['east']);
+
+    await deployWith(claim.metadata.labels);
+    await env.east.kube.patch(key, { metadata: { labels: claim.metadata.labels } }, { kind: 'merge' });
+    await app.until((now) => isDrpcIdle(now) && primaryClusterOf(now) === 'west');
+    expect(await readVolumeOn('west')).toBe(volume);
+    await app.remove();
+  },
+);

@@ -6,6 +6,9 @@ import type {
   VrgWant,
   WorkFacts,
 } from './contract/observation.js';
+import { formatTruncatedList } from '../../api/core/text.js';
+
+const MAX_NAMED_CLAIMS = 10;
 
 export type FoundVrg = Extract<ClusterAnswer, { kind: 'Found' }>;
 
@@ -85,9 +88,15 @@ export function describeClusterAnswer(answer: ClusterAnswer): string {
 export const lacksClaims = (obs: PlacementObservation, cluster: string): boolean =>
   foundVrgOf(obs, cluster)?.vrg.hasNoClaims === true && obs.hub.drpc?.hasNoData !== true;
 
-/** Describes a primary that protects no claim. */
-export const describeNoClaims = ({ hub }: PlacementObservation, cluster: string): string =>
-  `spec.pvcSelector selects no PersistentVolumeClaim for the VolumeReplicationGroup in namespace ${hub.vrgNamespace} on ${cluster}`;
+/** Describes the claims that a move would delete although this primary does not protect them, if any (P18.2, P18.11). */
+export function describeUnprotectedClaims(obs: PlacementObservation, cluster: string): string | undefined {
+  if (lacksClaims(obs, cluster))
+    return `spec.pvcSelector selects no PersistentVolumeClaim for the VolumeReplicationGroup in namespace ${obs.hub.vrgNamespace} on ${cluster}`;
+  const claims = obs.unprotectedClaims?.[cluster] ?? [];
+  return claims.length === 0
+    ? undefined
+    : `${cluster} does not protect the deployed claims ${formatTruncatedList(claims, MAX_NAMED_CLAIMS)}`;
+}
 
 /** Describes the decisions for a status message. */
 export const describeDecisions = ({

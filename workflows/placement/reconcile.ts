@@ -141,6 +141,7 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
     awaited: { ...expectedTokensOf(state, all), ...planned?.awaited },
     ...viewPaceFor(placement, { read: all, isAsking: freshReads.length > 0 }),
     listsStoredClaims,
+    listsDeployedClaims: mayDeleteClaims(placement, freshReads.length > 0) || undefined,
     ...(isBrief && { isBrief }),
     // Only the first read for a check may use the cache, because a poll follows soon. Later waits may be long.
     ...(isBrief && placement.obs !== undefined && placement.waiting === undefined && { mayRecall: true }),
@@ -167,6 +168,11 @@ const followsSource = (state: PlacementState, plan: RunningPlan): boolean =>
   plan.record.action === 'Failover' &&
   awaitedClaimsOf(state) !== undefined &&
   !outlineOf(stepNameOf(plan)).holdsTest;
+
+/** The gates before GitOps removes the application from a cluster: R1 and F9. */
+const mayDeleteClaims = ({ state: { running }, effects }: PlacementContext, isAsking: boolean): boolean =>
+  (isAsking && effects.desired().spec.action === 'Relocate') ||
+  (running?.part === 'gate' && outlineOf(stepNameOf(running)).cleansOldPrimary === 'release');
 
 function findStoreListing(
   { state: { running }, effects }: PlacementContext,

@@ -37,6 +37,7 @@ import type { UserPlacement } from '../../../api/placement/placement-rule.js';
 import { needsPeerCopies } from '../../../api/placement/recipe.js';
 import { findFreshRequestTime, listAppliedFields } from '../../../api/placement/request-origin.js';
 import { parseStaleRequest } from '../../../api/placement/requests.js';
+import { findUnprotectedClaims, listDeployedClaims } from '../../../api/placement/deployed-claims.js';
 
 /** Also creates or recreates views, as the task requests. */
 export async function observeDrpc(
@@ -71,6 +72,7 @@ export async function observeDrpc(
     stored: needsStoredClaims(task, Object.values(clusters))
       ? await listStoredClaims({ hub, signal }, scene)
       : undefined,
+    unprotectedClaims: task.listsDeployedClaims && (await listUnprotectedClaims(hub, scene, live)),
     pendingViews: Object.fromEntries(
       readings.flatMap(([cluster, { pendingView }]) => (pendingView ? [[cluster, pendingView]] : [])),
     ),
@@ -80,6 +82,20 @@ export async function observeDrpc(
     hub: { liveStores, ...(await readHubFacts(hub, scene, task, { answers: clusters, live, claims })) },
     clusters,
   };
+}
+
+async function listUnprotectedClaims(
+  hub: PlacementHubClient,
+  { drpc, names }: DrpcContext,
+  live: ClusterFactsInput['live'],
+): Promise<PlacementObservation['unprotectedClaims']> {
+  if (drpc === undefined) return undefined;
+  const deployed = await listDeployedClaims(hub.gitOpsObjects(names.drpc.namespace), drpc);
+  return Object.fromEntries(
+    Object.entries(live).flatMap(([cluster, vrg]) =>
+      vrg?.spec.replicationState === 'primary' ? [[cluster, findUnprotectedClaims(deployed, drpc, vrg)]] : [],
+    ),
+  );
 }
 
 function needsStoredClaims({ listsStoredClaims }: ObserveTask, answers: readonly ClusterAnswer[]): boolean {

@@ -63,7 +63,7 @@ export const PLACEMENT_WARNINGS = {
   ],
   MoveWaits: [
     'Harmless',
-    'A cluster or the copy is not ready for a move, or a move would remove an application that has no protected claim.',
+    'A cluster or the copy is not ready for a move, or a move would delete a claim that is not protected.',
     'The move waits before the step concerned, and its status says why.',
   ],
   LossAccepted: [

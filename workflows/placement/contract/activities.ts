@@ -67,6 +67,8 @@ export interface ObserveTask {
   abandoned?: string[];
   /** Also lists the claims in the S3 stores (P27.3). */
   listsStoredClaims?: 'ifBothRespond' | 'always';
+  /** Also compares the claims of each primary with those that GitOps deploys (P18.11). */
+  listsDeployedClaims?: true | undefined;
   /** Skips MaintenanceModes: claims are omitted, and so are DRClusters except with Metro. */
   isBrief?: true;
   /** Allows objects shared by all placements to come from a cache up to two seconds old (P3.9). */

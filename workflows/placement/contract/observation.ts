@@ -16,6 +16,8 @@ export interface PlacementObservation {
   isCrowded?: boolean;
   /** Set if it was requested. */
   stored?: StoredClaims;
+  /** If it was requested: the claims that GitOps deploys and a primary does not protect, by cluster (P18.11). */
+  unprotectedClaims?: Record<string, string[]>;
 }
 
 /** The claims in the S3 store from which a promotion would restore (P27.3). */

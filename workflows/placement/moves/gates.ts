@@ -19,8 +19,7 @@ import {
   isSecondaryProven,
   describeClusterAnswer,
   vrgWorkOf,
-  describeNoClaims,
-  lacksClaims,
+  describeUnprotectedClaims,
 } from '../facts.js';
 import { checkStoredClaims, isLossAccepted } from '../claims.js';
 import { describeMissingDestinations } from '../volsync.js';
@@ -141,16 +140,17 @@ export type GateName = keyof typeof GATES;
 export const gateOf = (name: GateName): PlacementCheck => GATES[name];
 
 /**
- * If the target protects no claim, nothing was restored there, and releasing the old primary would delete the only copy
- * of its volumes (P18.2).
+ * A claim that the target does not protect was not restored there, and releasing the old primary would delete the only
+ * copy of its volume (P18.2).
  */
 function checkTargetHasClaims(context: PlacementCheckContext): PlacementCheckResult {
   const { plan, obs } = context;
   const { target } = plan.record;
   const old = clusterForRole(plan, 'old');
-  const isAtRisk = lacksClaims(obs, target) && obs.hub.decision.retained.includes(old);
-  if (!isAtRisk || isSkipped(context, 'F9')) return OK;
-  return { ok: false, reason: 'NoClaimsProtected', cluster: old, seen: describeNoClaims(obs, target) };
+  const seen = obs.hub.decision.retained.includes(old) ? describeUnprotectedClaims(obs, target) : undefined;
+  return seen === undefined || isSkipped(context, 'F9')
+    ? OK
+    : { ok: false, reason: 'NoClaimsProtected', cluster: old, seen };
 }
 
 /** The plan may have begun with an old view of a source that was too busy to answer, or down. */

@@ -8,9 +8,9 @@ import {
   isSecondaryProven,
   describeClusterAnswer,
   describeDeletingWork,
-  describeNoClaims,
   vrgWorkOf,
   lacksClaims,
+  describeUnprotectedClaims,
 } from '../facts.js';
 import { checkStoredClaims } from '../claims.js';
 import { clustersWithWorkload } from '../moves/plan.js';
@@ -203,8 +203,9 @@ function relocateGate(
   if (obs.hub.policy?.isMetro === true && obs.hub.clusters[target]?.drCluster?.fenced === true)
     return refuse('TargetNotSecondary', target, `DRCluster ${target} is fenced`);
   // R3 deletes the claims that are not protected together with their only copy (P18.2).
-  if (lacksClaims(obs, home) && state.relocatesWithoutClaims !== generation)
-    return refuse('NoClaimsProtected', home, describeNoClaims(obs, home));
+  const unprotected = describeUnprotectedClaims(obs, home);
+  if (unprotected !== undefined && state.relocatesWithoutClaims !== generation)
+    return refuse('NoClaimsProtected', home, unprotected);
   const atRisk = checkStoredClaims({ state, obs }, generation);
   return atRisk === undefined
     ? { ok: true }

@@ -35,7 +35,7 @@ const AWAITED: Partial<Record<StuckReason, string>> = {
   FinalSyncPending: '{cluster} has sent its last writes',
   VolumesInUse: '{cluster} has released its volumes',
   DataNotProtected: 'the data of {cluster} is replicated',
-  NoClaimsProtected: 'a claim is protected',
+  NoClaimsProtected: 'its claims are protected',
   CopyIncomplete: '{cluster} has completed a sync',
   CopyOld: '{cluster} has completed a sync',
   SourceStillPrimary: 'you accept the loss or fail back to {cluster}',

@@ -95,8 +95,8 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
   },
   NoClaimsProtected: {
     means:
-      'no PersistentVolumeClaim is protected, and the next step would delete the only copy of any unprotected one',
-    todo: 'if the application has volumes, label their claims to match spec.pvcSelector (at F9, copy their data from {cluster} instead); if it has none, run `kubectl annotate drpc {name} dr.bkbcs.tencent.com/no-data=true -n {namespace}`; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues and deletes the unprotected volumes on {cluster}',
+      'no PersistentVolumeClaim is protected, or a deployed one is not, and the next step would delete the only copy of any unprotected one',
+    todo: 'if the application has volumes, label their claims to match spec.pvcSelector (at F9, copy their data from {cluster} instead); if it has none, run `kubectl annotate drpc {name} dr.bkbcs.tencent.com/no-data=true -n {namespace}`, or list the claims that it may lose in place of true; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues and deletes the unprotected volumes on {cluster}',
   },
   CopyIncomplete: {
     means: 'the primary has completed no sync since its deployment, the last failover or a test',
