@@ -1,6 +1,13 @@
 /** Typed access to hub objects, using the placement service account (P1.5, P1.6). */
 import { accountUser } from '../../api/core/service-account.js';
-import { isRamenLeaseHeld, ramenLeaseKey, type RamenLease } from '../../api/placement/lease.js';
+import {
+  isRamenLeaseHeld,
+  ramenLeaseKey,
+  type RamenLease,
+  hasRamenPods,
+  RAMEN_DEPLOYMENTS,
+  type RamenDeployment,
+} from '../../api/placement/lease.js';
 import { isFencedNow } from '../../api/placement/fenced.js';
 import { isManagedClusterAvailable } from '../../api/placement/managed-objects.js';
 import {
@@ -77,7 +84,7 @@ export interface PlacementHubClient {
   gitOpsObjects(namespace: string): ListGitOpsObjects;
   /** Lists a cluster's ManifestWorks that have the MaintenanceMode label. */
   modeWorks(cluster: string): Promise<ManifestWork[]>;
-  /** Returns whether Ramen's hub operator holds its Lease, and when it last renewed it (P1.4). */
+  /** Returns whether Ramen's hub operator holds its Lease or has pods, and when it last ran (P1.4). */
   lease(): Promise<{ isHeld: boolean; renewedAt: string | undefined }>;
 }
 
@@ -162,6 +169,18 @@ export function createPlacementHubClient(
       isCacheable,
       mayRecall,
       read: () => deps.share(key, () => common.get<T>(object)),
+    });
+  };
+  const listRamenDeployments = (): Promise<RamenDeployment[]> => {
+    const { type, fieldSelector } = RAMEN_DEPLOYMENTS;
+    // Every write asks, and a pod takes longer to start than the API server's cache and ours lag.
+    const list = (): Promise<RamenDeployment[]> =>
+      common.list<RamenDeployment>(type, { fieldSelector, resourceVersion: '0' }).catch(ignoreForbidden);
+    return deps.recent({
+      key: fieldSelector,
+      read: () => deps.share(fieldSelector, list),
+      mayRecall: true,
+      isCacheable: (found) => !found.some(hasRamenPods),
     });
   };
   const controls = new Map<string, Promise<DRPlacementControl | undefined>>();
@@ -263,11 +282,18 @@ export function createPlacementHubClient(
         ),
       ),
     async lease() {
-      const lease = await getCommon<RamenLease>(
-        ramenLeaseKey(deps.ramenNamespace),
-        (found) => !isRamenLeaseHeld(found, kube.now()),
-      );
-      return { isHeld: isRamenLeaseHeld(lease, kube.now()), renewedAt: lease?.spec?.renewTime };
+      const [lease, deployments] = await Promise.all([
+        getCommon<RamenLease>(
+          ramenLeaseKey(deps.ramenNamespace),
+          (found) => !isRamenLeaseHeld(found, kube.now()),
+        ),
+        listRamenDeployments(),
+      ]);
+      const available = deployments[0]?.status?.conditions?.find(({ type }) => type === 'Available');
+      return {
+        isHeld: isRamenLeaseHeld(lease, kube.now()) || deployments.some(hasRamenPods),
+        renewedAt: lease?.spec?.renewTime ?? available?.lastUpdateTime,
+      };
     },
   };
 }

@@ -54,7 +54,7 @@ export const runPlacementWrite = <T>(
     if (lease.isHeld)
       return {
         kind: 'LeaseHeld' as const,
-        message: "Ramen's hub operator holds its Lease: scale it down first",
+        message: "Ramen's hub operator holds its Lease or has pods: scale it down first",
       };
     return write(hub);
   });

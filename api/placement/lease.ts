@@ -25,3 +25,17 @@ export function isRamenLeaseHeld(lease: RamenLease | undefined, now: number): bo
   const { holderIdentity, renewTime = '', leaseDurationSeconds = DEFAULT_LEASE_SECONDS } = lease?.spec ?? {};
   return (holderIdentity ?? '') !== '' && Date.parse(renewTime) + leaseDurationSeconds * 1000 > now;
 }
+
+/** The fields of the hub operator's Deployment that Drover reads. */
+export interface RamenDeployment {
+  metadata: { namespace?: string; name: string };
+  status?: { replicas?: number; conditions?: { type: string; lastUpdateTime?: string }[] };
+}
+
+/** Finds an operator that holds no Lease in Ramen's namespace: it runs elsewhere, or without leader election. */
+export const RAMEN_DEPLOYMENTS = {
+  type: { apiVersion: 'apps/v1', kind: 'Deployment' },
+  fieldSelector: 'metadata.name=ramen-hub-operator',
+} as const;
+
+export const hasRamenPods = ({ status }: RamenDeployment): boolean => (status?.replicas ?? 0) > 0;

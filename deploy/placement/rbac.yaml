@@ -53,6 +53,10 @@ rules:
     resources: [leases]
     resourceNames: [hub.ramendr.openshift.io]
     verbs: [get]
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [ramen-hub-operator]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -198,6 +202,10 @@ rules:
     resources: [leases]
     resourceNames: [hub.ramendr.openshift.io]
     verbs: [get]
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [ramen-hub-operator]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

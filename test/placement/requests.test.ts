@@ -5,6 +5,7 @@ import { droverIn } from '../support/drover-in.js';
 import { TestApplication } from './support/application.js';
 import type { PlacementTestEnv } from './support/environment.js';
 import { sharedPlacementEnv } from './support/shared-environment.js';
+import { SIM_KINDS } from '../../local/placement/kinds.js';
 
 let env: PlacementTestEnv;
 beforeAll(async () => {
@@ -62,6 +63,37 @@ it(
     await app.waitUntilIdleOn('west');
     await app.relocate('east');
     await app.waitUntilIdleOn('east');
+    await app.remove();
+  },
+);
+
+it(
+  "starts no move while Ramen's hub operator has a pod, although it holds no Lease [P1.4]",
+  LONG_TIMEOUT,
+  async () => {
+    const app = await new TestApplication(env, 'shared').deploy();
+    const place = { namespace: app.namespace, name: 'ramen-hub-operator' };
+    const key = { ...SIM_KINDS.deployment, ...place };
+    const labels = { app: 'ramen' };
+    const template = {
+      metadata: { labels },
+      spec: { containers: [{ name: 'manager', image: 'example.invalid/ramen' }] },
+    };
+    await env.hub.create({
+      ...SIM_KINDS.deployment,
+      metadata: place,
+      spec: { selector: { matchLabels: labels }, template },
+    });
+    await env.hub.patch(key, { status: { replicas: 1 } }, { kind: 'merge', subresource: 'status' });
+    try {
+      await app.waitForEvent('OriginalControllerRunning', `Deployment ${app.namespace}/ramen-hub-operator`);
+      await app.relocate('west');
+      for (let writes = 0; writes < 10; writes += 1) await app.waitForWriteOn('east');
+      expect([await app.decisions(), (await app.get())?.status?.phase]).toEqual([['east'], 'Deployed']);
+    } finally {
+      await env.hub.delete(key);
+    }
+    await app.waitUntilIdleOn('west');
     await app.remove();
   },
 );
