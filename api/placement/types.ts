@@ -214,7 +214,10 @@ export interface VolumeReplicationGroup extends Typed {
 
 export interface ManifestWork extends Typed {
   spec: {
-    deleteOption?: { propagationPolicy?: string };
+    deleteOption?: {
+      propagationPolicy?: string;
+      selectivelyOrphans?: { orphaningRules?: { group?: string; resource: string; name: string }[] };
+    };
     workload?: { manifests?: Record<string, unknown>[] };
     executor?: unknown;
   };

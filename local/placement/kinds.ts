@@ -86,7 +86,10 @@ export const findSimCondition = (
 export interface SimManifestWork extends KubeObject {
   spec?: {
     workload?: { manifests?: (KubeObject | null)[] };
-    deleteOption?: { propagationPolicy?: string };
+    deleteOption?: {
+      propagationPolicy?: string;
+      selectivelyOrphans?: { orphaningRules?: { resource: string; name: string }[] };
+    };
   };
   status?: {
     conditions?: SimCondition[];

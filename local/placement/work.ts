@@ -190,16 +190,29 @@ async function track(
   manifests: (KubeObject | null)[],
 ): Promise<void> {
   const { own } = context;
-  const resources = manifests.flatMap((manifest) =>
-    manifest?.apiVersion === undefined || manifest.kind === undefined
-      ? []
-      : [objectKeyOf(manifest as TypedObject)],
+  const { propagationPolicy, selectivelyOrphans } = spec?.deleteOption ?? {};
+  // The agent owns no object that a rule orphans.
+  const isOrphaned = ({ kind = '', metadata }: KubeObject): boolean =>
+    propagationPolicy === 'SelectivelyOrphan' &&
+    (selectivelyOrphans?.orphaningRules ?? []).some(
+      (rule) => rule.resource === `${kind.toLowerCase()}s` && rule.name === metadata.name,
+    );
+  const applied = manifests.flatMap((manifest) =>
+    manifest?.apiVersion === undefined || manifest.kind === undefined ? [] : [manifest],
+  );
+  const resources = applied.flatMap((manifest) =>
+    isOrphaned(manifest) ? [] : [objectKeyOf(manifest as TypedObject)],
   );
   const key = { ...SIM_KINDS.appliedWork, name };
   const present = await own.get<AppliedWork>(key);
   if (present === undefined)
     await own.create({ ...SIM_KINDS.appliedWork, metadata: { name }, spec: { manifestWorkName: name } });
-  else if (spec?.deleteOption?.propagationPolicy !== 'Orphan') await prune(context, present, resources);
+  else if (spec?.deleteOption?.propagationPolicy !== 'Orphan')
+    await prune(
+      context,
+      present,
+      applied.map((manifest) => objectKeyOf(manifest as TypedObject)),
+    );
   const status = { appliedResources: resources, evictionStartTime: null };
   if (
     toSortedJson(present?.status?.appliedResources) !== toSortedJson(resources) ||

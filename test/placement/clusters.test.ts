@@ -357,5 +357,7 @@ it(
       'ramen-dr-cluster terminating',
       'ramen-dr-cluster gone',
     ]);
+    const kept = await env.west.kube.get({ ...SIM_KINDS.namespace, name: namespace });
+    expect([kept?.metadata.name, kept?.metadata.deletionTimestamp]).toEqual([namespace, undefined]);
   },
 );

@@ -24,6 +24,7 @@ import { buildOperatorManifests } from './operator-manifests.js';
 import { reconcileS3Secrets } from '../stores/s3-secrets.js';
 import { readRamenSettings } from '../settings.js';
 import { recordFenceHolders } from './fence-holders.js';
+import { extendEvictionPeriod } from './eviction.js';
 
 const MAX_ATTEMPTS = 3;
 const MAX_ERROR_LENGTH = 1000;
@@ -33,8 +34,8 @@ type Part = () => Promise<ClusterProblem[] | void>;
 
 /** Returns what is not as wanted yet. For a DRCluster that is being deleted, that is what has not been removed. */
 export async function configureCluster(hub: PlacementHubClient, name: string): Promise<ClusterProblem[]> {
-  const unrecorded = await runPart(() => recordFenceHolders(hub, name));
-  return [...(await writeConfiguration(hub, name)), ...unrecorded];
+  const unguarded = await runParts([() => recordFenceHolders(hub, name), () => extendEvictionPeriod(hub)]);
+  return [...(await writeConfiguration(hub, name)), ...unguarded];
 }
 
 async function writeConfiguration(hub: PlacementHubClient, name: string): Promise<ClusterProblem[]> {

@@ -4,6 +4,7 @@ import { OCM_APIS, RAMEN_LABELS } from '../../../api/placement/names.js';
 import type { WriteResult } from '../../../workflows/placement/contract/activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from '../hub.js';
 import { retryHubWrite } from '../retry-write.js';
+import type { ManifestWork } from '../../../api/placement/types.js';
 
 export type Manifest = Record<string, unknown>;
 
@@ -14,6 +15,22 @@ export const CREATED_BY_RAMEN = { [RAMEN_LABELS.createdByRamen]: 'true' };
 export const manifestsOf = (
   work: { spec: { workload?: { manifests?: Manifest[] } } } | undefined,
 ): Manifest[] => work?.spec.workload?.manifests ?? [];
+
+type DeleteOption = ManifestWork['spec']['deleteOption'];
+
+/** A Namespace holds objects of others, such as the VRGs of discovered applications, so it outlives its ManifestWork (P21.6). */
+function keepNamespaces(manifests: readonly Manifest[], current: DeleteOption): DeleteOption {
+  const rules = current?.selectivelyOrphans?.orphaningRules ?? [];
+  const missing = manifests
+    .filter(({ kind }) => kind === 'Namespace')
+    .map(({ metadata }) => ({ group: '', resource: 'namespaces', name: (metadata as { name: string }).name }))
+    .filter(({ resource, name }) => !rules.some((rule) => rule.resource === resource && rule.name === name));
+  if (missing.length === 0 || current?.propagationPolicy === 'Orphan') return current;
+  return {
+    propagationPolicy: 'SelectivelyOrphan',
+    selectivelyOrphans: { orphaningRules: [...rules, ...missing] },
+  };
+}
 
 /**
  * Creates a ManifestWork, or replaces its manifests if they differ.
@@ -36,7 +53,8 @@ export function updateClusterWork(
       return { kind: 'Deleting', message: `ManifestWork ${namespace}/${name} is being deleted` };
     const manifests = build(manifestsOf(found));
     if ('problem' in manifests) return { kind: 'Rejected', message: manifests.problem };
-    const spec = { workload: { manifests } };
+    const deleteOption = keepNamespaces(manifests, found?.spec.deleteOption);
+    const spec = { workload: { manifests }, deleteOption };
     if (found === undefined)
       await hub.kube.create({
         apiVersion: OCM_APIS.work,
@@ -44,7 +62,11 @@ export function updateClusterWork(
         metadata: { name, namespace, ...marks },
         spec,
       });
-    else if (canonicalJson(manifestsOf(found)) === canonicalJson(manifests)) return { kind: 'Unchanged' };
+    else if (
+      canonicalJson([manifestsOf(found), found.spec.deleteOption ?? {}]) ===
+      canonicalJson([manifests, deleteOption ?? {}])
+    )
+      return { kind: 'Unchanged' };
     else
       await hub.kube.patch(
         HUB_OBJECT_KEYS.work(namespace, name),

@@ -124,7 +124,7 @@ export const PLACEMENT_WARNINGS = {
   VrgWithoutWork: [
     'LostData',
     'The hub refuses a ManifestWork for an adopted VolumeReplicationGroup.',
-    'Drover keeps trying. After an hour without one, the work agent deletes the group, which can delete its volumes.',
+    'Drover keeps trying. After its grace period, an hour by default, the work agent deletes the group, which can delete its volumes.',
   ],
   VrgsLeft: [
     'Harmless',
