@@ -83,7 +83,7 @@ export async function listDeployedClaims(
 export function findUnprotectedClaims(
   deployed: readonly string[],
   control: DRPlacementControl,
-  { status }: VolumeReplicationGroup,
+  { status }: Pick<VolumeReplicationGroup, 'status'>,
 ): string[] {
   if (declaresNoData(control)) return [];
   const declared = control.metadata.annotations?.[PLACEMENT_ANNOTATIONS.noData]?.split(',') ?? [];
