@@ -69,6 +69,8 @@ export const PLACEMENT_ANNOTATIONS = {
   requestedAt: `${GROUP}/requested-at`,
   /** On the DRPlacementControl: the request that may no longer be wanted, JSON (P9.5). */
   staleRequest: `${GROUP}/stale-request`,
+  /** On the DRPlacementControl: the copy whose age its primary has confirmed, JSON (P29.8). */
+  oldCopy: `${GROUP}/old-copy`,
   /** Manual requests from users. */
   resolve: `${GROUP}/resolve`,
   abandon: `${GROUP}/abandon`,
@@ -92,6 +94,7 @@ export const RECORDED_ANNOTATIONS: readonly string[] = [
   PLACEMENT_ANNOTATIONS.steps,
   PLACEMENT_ANNOTATIONS.claims,
   PLACEMENT_ANNOTATIONS.staleRequest,
+  PLACEMENT_ANNOTATIONS.oldCopy,
   ANNOTATIONS.waits,
   RAMEN_ANNOTATIONS.lastAction,
   RAMEN_ANNOTATIONS.lastCluster,

@@ -3,6 +3,7 @@
  * resync as after it, so all evidence comes from the primary.
  */
 import { formatDuration } from '../core/duration.js';
+import { isObject, parseJson } from '../core/json.js';
 
 /** The last event that replaced the peer's copy. Only a relocation leaves a whole one. */
 export interface CopyOrigin {
@@ -37,6 +38,18 @@ export type PeerCopy = { cluster: string } & (
   | { kind: 'NoClaims' }
   | { kind: 'Unknown'; lastSync?: string; isInFuture?: true }
 );
+
+/** A copy that a fresh read of its primary has shown to be old (P29.8). */
+export interface OldCopy {
+  cluster: string;
+  lastSync: string;
+}
+
+export function parseOldCopy(text = ''): OldCopy | undefined {
+  const value = parseJson(text);
+  const { cluster, lastSync } = isObject(value) ? value : {};
+  return typeof cluster === 'string' && typeof lastSync === 'string' ? { cluster, lastSync } : undefined;
+}
 
 /** The number of intervals after which a copy is old. */
 export const OLD_AFTER_INTERVALS = 3;

@@ -117,7 +117,7 @@ const GATE_ANNOTATIONS = [
 
 const isCopyOld = (control: DRPlacementControl): boolean => findCopyRisk(control)?.kind === 'Old';
 
-/** An idle workflow confirms an old copy while the primary can still answer (P29.1). */
+/** An idle workflow confirms an old copy while the primary can still answer (P29.8). */
 const hasNewEvidence = (now: DRPlacementControl, before: DRPlacementControl): boolean =>
   now.metadata.generation === before.metadata.generation &&
   ((isCopyOld(now) && !isCopyOld(before)) ||

@@ -146,6 +146,7 @@ export function applyObservation(placement: PlacementContext, obs: PlacementObse
   placement.hasWritten = false;
   if (obs.hub.drpc?.isStatusStale === true) placement.sent = '';
   state.vrgNamespace = obs.hub.vrgNamespace;
+  state.oldCopy ??= obs.hub.drpc?.oldCopy;
   if (state.clusters === undefined && obs.hub.policy !== undefined) state.clusters = obs.hub.policy.clusters;
   observePromotion(placement, obs);
   observeVolSync({ state, obs });

@@ -47,6 +47,7 @@ import { maintainVolSync, volSyncDueAt } from './upkeep/volsync-upkeep.js';
 import { maintainPeerCopies } from './upkeep/peer-copies.js';
 import { findTrustedTarget } from './moves/short-path.js';
 import { mustConfirmCopyAge, observeCopyAge } from './requests/copy-gate.js';
+import { PLACEMENT_ANNOTATIONS } from '../../api/placement/names.js';
 
 /** Runs one reconcile. Returns true once the placement has been deleted. */
 export async function reconcilePlacement(placement: PlacementContext): Promise<boolean> {
@@ -77,6 +78,10 @@ export async function reconcilePlacement(placement: PlacementContext): Promise<b
   else if (isHubRolledBack(placement, obs)) placement.mustAdopt = true;
   else {
     await recordLostEnd(placement, obs);
+    if (hasUnrecordedCopyAge(placement, obs))
+      await recordPlacementAnnotations(placement, {
+        [PLACEMENT_ANNOTATIONS.oldCopy]: state.oldCopy === undefined ? null : JSON.stringify(state.oldCopy),
+      });
     for (const cluster of listUnadoptedClusters(placement)) await adoptLate(placement, obs, cluster);
     // The primary has not been read for a deletion that has arrived since (P12.6).
     const isNewDeletion = !wasRetiring && effects.retiring() !== undefined;
@@ -97,6 +102,10 @@ async function recordLostEnd(placement: PlacementContext, { hub }: PlacementObse
   if (shown?.done === undefined && shown?.fence === last.fence && shown.plan === last.plan)
     await recordPlacementAnnotations(placement, { [RECORDED_ANNOTATIONS.plan]: JSON.stringify(last) });
 }
+
+/** The next epoch may find the primary dead, and could not confirm the age again (P29.8). */
+const hasUnrecordedCopyAge = ({ state, effects }: PlacementContext, { hub }: PlacementObservation): boolean =>
+  state.oldCopy?.lastSync !== hub.drpc?.oldCopy?.lastSync && effects.isPatched('placement-holds-known-loss');
 
 async function handleManualRequests(placement: PlacementContext): Promise<void> {
   for (const request of placement.effects.takeManualRequests())

@@ -11,7 +11,7 @@ import type {
   WriteToken,
 } from './contract.js';
 import type { PlacementSequenceName, StuckReason } from './terms.js';
-import type { PeerCopy } from '../../api/placement/peer-copy.js';
+import type { PeerCopy, OldCopy } from '../../api/placement/peer-copy.js';
 import type { StaleRequest } from '../../api/placement/requests.js';
 
 /** The action that a spec requests. */
@@ -162,8 +162,8 @@ export interface PlacementState {
   lossAcceptedFor?: number;
   /** The request that F1 or R1 has found without a usable copy (P29.2). */
   heldCopy?: { generation: number; copy: PeerCopy; isSkipped?: true };
-  /** The peer's copy, if a fresh read of the primary has shown that it is old (P29.1). */
-  oldCopy?: { cluster: string; lastSync: string };
+  /** The peer's copy, if a fresh read of the primary has shown that it is old (P29.8). */
+  oldCopy?: OldCopy | undefined;
   /** The generation of a failover that could not start before the target of a relocation was primary (P9.5). */
   heldInOutage?: number;
   /** The pending request, if it may no longer be wanted. `D/stale-request` keeps it for the next epoch. */

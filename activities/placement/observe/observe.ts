@@ -38,6 +38,7 @@ import { needsPeerCopies } from '../../../api/placement/recipe.js';
 import { findFreshRequestTime, listAppliedFields } from '../../../api/placement/request-origin.js';
 import { parseStaleRequest } from '../../../api/placement/requests.js';
 import { findUnprotectedClaims, listDeployedClaims } from '../../../api/placement/deployed-claims.js';
+import { parseOldCopy } from '../../../api/placement/peer-copy.js';
 
 /** Also creates or recreates views, as the task requests. */
 export async function observeDrpc(
@@ -289,6 +290,7 @@ function drpcFacts(drpc: DRPlacementControl, now: number): DrpcFacts {
       appliedFields: listAppliedFields(drpc),
       requestedAt: findFreshRequestTime(drpc, now),
       staleRequest: parseStaleRequest(text(PLACEMENT_ANNOTATIONS.staleRequest)),
+      oldCopy: parseOldCopy(text(PLACEMENT_ANNOTATIONS.oldCopy)),
       isEmergency: text(PLACEMENT_ANNOTATIONS.emergency) === String(metadata.generation) || undefined,
     }),
     conditions: omitUndefined({ Available: available, PeerReady: peerReady }),

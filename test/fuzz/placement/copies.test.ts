@@ -378,6 +378,8 @@ describe('an old copy [P29.2]', () => {
     await runUntilStable(driver);
     const written = [...world.clusters.east.lines];
     world.clusters.east.alive = how !== 'is dead';
+    driver.restart();
+    await reconcileFor(driver, 3);
     driver.setSpec(failoverSpec('west'));
     if (how !== 'is dead') world.emergency = world.generation;
     await reconcileFor(driver, 20);
@@ -412,7 +414,7 @@ describe('an old copy [P29.2]', () => {
     expect(world.clusters.west.lines).toEqual(expect.arrayContaining(writtenOnWest));
   });
 
-  it.each([0, 3])('is not believed from a silent view, after %i idle reads [P29.1]', async (reads) => {
+  it.each([0, 3])('is not believed from a silent view, after %i idle reads [P29.8]', async (reads) => {
     const driver = await driverAfter();
     const { world } = driver;
     world.clusters.east.alive = false;

@@ -31,6 +31,7 @@ import {
   type VolSyncModel,
 } from './volsync-model.js';
 import { parseStaleRequest } from '../../../api/placement/requests.js';
+import { parseOldCopy } from '../../../api/placement/peer-copy.js';
 
 export const CLUSTERS = ['east', 'west'] as const;
 export type ModelClusterName = (typeof CLUSTERS)[number];
@@ -482,6 +483,7 @@ function readHubFacts(
       awaitedClaims: parseAwaitedClaims(a[PLACEMENT_ANNOTATIONS.claims]),
       ...world.status,
       staleRequest: parseStaleRequest(a[PLACEMENT_ANNOTATIONS.staleRequest]),
+      oldCopy: parseOldCopy(a[PLACEMENT_ANNOTATIONS.oldCopy]),
       ...world.facts,
       ...(world.emergency === generation && { isEmergency: true }),
       ...(a[RECORDED_ANNOTATIONS.plan] !== undefined && { plan: a[RECORDED_ANNOTATIONS.plan] }),

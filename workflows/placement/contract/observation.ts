@@ -3,6 +3,7 @@ import type { AwaitedClaims } from '../../../api/placement/awaited-claims.js';
 import type { PlacementAction, WriteToken } from '../contract.js';
 import type { WarningCode } from '../../../api/core/warning.js';
 import type { StaleRequest } from '../../../api/placement/requests.js';
+import type { OldCopy } from '../../../api/placement/peer-copy.js';
 
 export interface PlacementObservation {
   /** When the observation was completed (RFC 3339). */
@@ -201,6 +202,8 @@ export interface DrpcFacts {
   requestedAt?: string;
   /** The value of `D/stale-request`. */
   staleRequest?: StaleRequest;
+  /** The value of `D/old-copy`. */
+  oldCopy?: OldCopy;
   /** The application has declared that it needs no volume (P18.2). */
   hasNoData?: true;
   conditions: Partial<Record<'Available' | 'PeerReady', { status: string; reason: string }>>;

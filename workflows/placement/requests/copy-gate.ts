@@ -63,7 +63,7 @@ const isConfirmedOld = ({ oldCopy }: PlacementState, copy: PeerCopy): boolean =>
   oldCopy?.cluster === copy.cluster &&
   Date.parse(copy.lastSync ?? oldCopy.lastSync) === Date.parse(oldCopy.lastSync);
 
-/** The view of a silent agent ages too, so only a fresh read shows that a copy is old (P29.1). */
+/** The view of a silent agent ages too, so only a fresh read shows that a copy is old (P29.8). */
 export function observeCopyAge(
   state: PlacementState,
   obs: PlacementObservation,
