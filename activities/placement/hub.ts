@@ -1,6 +1,13 @@
 /** Typed access to hub objects, using the placement service account (P1.5, P1.6). */
 import { accountUser } from '../../api/core/service-account.js';
-import { isRamenLeaseHeld, ramenLeaseKey, type RamenLease } from '../../api/placement/lease.js';
+import {
+  isRamenLeaseHeld,
+  ramenLeaseKey,
+  type RamenLease,
+  hasRamenPods,
+  RAMEN_DEPLOYMENTS,
+  type RamenDeployment,
+} from '../../api/placement/lease.js';
 import { isFencedNow } from '../../api/placement/fenced.js';
 import { isManagedClusterAvailable } from '../../api/placement/managed-objects.js';
 import {
@@ -24,7 +31,7 @@ import type {
   PlacementDecision,
 } from '../../api/placement/types.js';
 import type { KubeClient } from '../../kube/client.js';
-import { isKindNotFound, KubeError } from '../../kube/error.js';
+import { isKindNotFound, KubeError, isForbidden } from '../../kube/error.js';
 import type { ObjectKey } from '../../kube/object.js';
 import { withIdentityCheck } from '../core/identity.js';
 import type { PlacementDeps } from './deps.js';
@@ -37,7 +44,8 @@ import {
   type PlacementRule,
   type UserPlacement,
 } from '../../api/placement/placement-rule.js';
-import type { ApplicationSet } from './application-sets.js';
+import type { ApplicationSet } from '../../api/placement/application-sets.js';
+import type { GitOpsObject, ListGitOpsObjects } from '../../api/placement/deployed-claims.js';
 
 type SettingsConfigMap = { data?: Record<string, string> };
 
@@ -72,9 +80,11 @@ export interface PlacementHubClient {
   countViews(cluster: string): Promise<number>;
   /** With `mayRecall`, the list may be two seconds old. Otherwise each request of a crowd would list all the others' sets. */
   applicationSets(namespace: string, mayRecall: boolean): Promise<ApplicationSet[]>;
+  /** Up to two seconds old, for the same reason. */
+  gitOpsObjects(namespace: string): ListGitOpsObjects;
   /** Lists a cluster's ManifestWorks that have the MaintenanceMode label. */
   modeWorks(cluster: string): Promise<ManifestWork[]>;
-  /** Returns whether Ramen's hub operator holds its Lease, and when it last renewed it (P1.4). */
+  /** Returns whether Ramen's hub operator holds its Lease or has pods, and when it last ran (P1.4). */
   lease(): Promise<{ isHeld: boolean; renewedAt: string | undefined }>;
 }
 
@@ -159,6 +169,18 @@ export function createPlacementHubClient(
       isCacheable,
       mayRecall,
       read: () => deps.share(key, () => common.get<T>(object)),
+    });
+  };
+  const listRamenDeployments = (): Promise<RamenDeployment[]> => {
+    const { type, fieldSelector } = RAMEN_DEPLOYMENTS;
+    // Every write asks, and a pod takes longer to start than the API server's cache and ours lag.
+    const list = (): Promise<RamenDeployment[]> =>
+      common.list<RamenDeployment>(type, { fieldSelector, resourceVersion: '0' }).catch(ignoreForbidden);
+    return deps.recent({
+      key: fieldSelector,
+      read: () => deps.share(fieldSelector, list),
+      mayRecall: true,
+      isCacheable: (found) => !found.some(hasRamenPods),
     });
   };
   const controls = new Map<string, Promise<DRPlacementControl | undefined>>();
@@ -246,6 +268,12 @@ export function createPlacementHubClient(
       const read = (): Promise<ApplicationSet[]> => deps.share(key, () => common.list(type, { namespace }));
       return deps.recent({ key, read, mayRecall: mayRecallSets, isCacheable: () => mayRecallSets });
     },
+    gitOpsObjects: (namespace) => (type) => {
+      const key = `deployed/${type.kind}/${namespace}`;
+      const read = (): Promise<GitOpsObject[]> =>
+        deps.share(key, () => common.list<GitOpsObject>(type, { namespace }).catch(ignoreForbidden));
+      return deps.recent({ key, read, mayRecall: true, isCacheable: () => true });
+    },
     modeWorks: (cluster) =>
       deps.share(`modes/${cluster}`, () =>
         common.list<ManifestWork>(
@@ -254,11 +282,18 @@ export function createPlacementHubClient(
         ),
       ),
     async lease() {
-      const lease = await getCommon<RamenLease>(
-        ramenLeaseKey(deps.ramenNamespace),
-        (found) => !isRamenLeaseHeld(found, kube.now()),
-      );
-      return { isHeld: isRamenLeaseHeld(lease, kube.now()), renewedAt: lease?.spec?.renewTime };
+      const [lease, deployments] = await Promise.all([
+        getCommon<RamenLease>(
+          ramenLeaseKey(deps.ramenNamespace),
+          (found) => !isRamenLeaseHeld(found, kube.now()),
+        ),
+        listRamenDeployments(),
+      ]);
+      const available = deployments[0]?.status?.conditions?.find(({ type }) => type === 'Available');
+      return {
+        isHeld: isRamenLeaseHeld(lease, kube.now()) || deployments.some(hasRamenPods),
+        renewedAt: lease?.spec?.renewTime ?? available?.lastUpdateTime,
+      };
     },
   };
 }
@@ -297,4 +332,10 @@ async function ignoreMissingCrd<T>(request: () => Promise<T | undefined>): Promi
     if (isKindNotFound(error)) return undefined;
     throw error;
   }
+}
+
+/** The permissions of an earlier release must stop no move. */
+function ignoreForbidden(error: unknown): never[] {
+  if (isForbidden(error)) return [];
+  throw error;
 }

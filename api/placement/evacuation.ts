@@ -1,12 +1,20 @@
 /** Which applications leave a cluster, and how far they are (P28). Pure. */
 import { findRamenCondition, isDrpcPaused, primaryClusterOf } from './control.js';
-import { describeMove, moveOf, moveStateOf, type MoveWaitCondition, type PlacementMove } from './move.js';
+import {
+  describeMove,
+  moveOf,
+  moveStateOf,
+  type MoveWaitCondition,
+  type PlacementMove,
+  isRequestHeld,
+  moveInEffectOf,
+} from './move.js';
 import { priorityOf } from './priority.js';
 import { isRunningTest, recordedPlanOf, type PlacementAction } from './recorded-plan.js';
 import { outlineOf } from './steps.js';
 import type { DRPlacementControl } from './types.js';
 import { readPlacementWaits } from './waits.js';
-import { findFailoverRisk, type CopyRisk } from './copy-risk.js';
+import { findFailoverRisk, type CopyRisk, awaitsLossAcceptance } from './copy-risk.js';
 
 export interface Evacuation {
   from: string;
@@ -34,11 +42,15 @@ export const planEvacuation = (
     .toSorted((a, b) => priorityOf(b) - priorityOf(a))
     .map((control) => toEntry(control, evacuation));
 
+/** A held request leads nowhere, and an evacuation replaces or renews it (P9.7). */
+const wantedMoveOf = (control: DRPlacementControl): PlacementMove =>
+  isRequestHeld(control) ? moveInEffectOf(control) : moveOf(control.spec);
+
 function isAffected(control: DRPlacementControl, from: string): boolean {
   const [primary, plan, requested] = [
     primaryClusterOf(control),
     recordedPlanOf(control),
-    moveOf(control.spec),
+    wantedMoveOf(control),
   ];
   const isMoving =
     plan !== undefined && plan.done === undefined && !plan.dryRun && plan.sequence !== 'revert';
@@ -53,7 +65,7 @@ function isAffected(control: DRPlacementControl, from: string): boolean {
 function toEntry(control: DRPlacementControl, evacuation: Evacuation): EvacuationEntry {
   const { from, action, unavailable } = evacuation;
   const refuse = (message: string): EvacuationEntry => ({ control, kind: 'refused', message });
-  const [primary, requested] = [primaryClusterOf(control), moveOf(control.spec)];
+  const [primary, requested] = [primaryClusterOf(control), wantedMoveOf(control)];
   const peer = recordedPlanOf(control)?.clusters.find((cluster) => cluster !== from);
   const isRescued = action === 'Failover' && isDeletionHeldBy(control, from);
   if (control.metadata.deletionTimestamp !== undefined && !isRescued) return refuse('it is being deleted');
@@ -121,7 +133,8 @@ export function describeAbandonedCopy(control: DRPlacementControl, cluster: stri
   if (isDeletionHeldBy(control, cluster))
     return `${cluster} is the primary, and the deletion then removes the copy on its peer too; to keep the data, fail over first`;
   const isKept = findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary';
-  return isKept && recordedPlanOf(control)?.home === cluster
+  // A newer plan refuses the request until the loss is accepted.
+  return isKept && recordedPlanOf(control)?.home === cluster && !awaitsLossAcceptance(control)
     ? `${cluster} has the only whole copy, which is overwritten as soon as it responds; to keep it, fail back`
     : undefined;
 }
@@ -167,7 +180,11 @@ export function formatMissingData(risks: readonly (CopyRisk | undefined)[]): str
     const { length } = risks.filter((risk) => risk?.kind === kind);
     return length === 0 ? '' : `, ${length} ${label}`;
   };
-  return count('NoClaims', 'without data') + count('Incomplete', 'with incomplete data');
+  return (
+    count('NoClaims', 'without data') +
+    count('Incomplete', 'with incomplete data') +
+    count('Old', 'with old data')
+  );
 }
 
 export type EvacuationProgress =

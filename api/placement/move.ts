@@ -4,8 +4,8 @@ import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from './names.js';
 import { recordedPlanOf, type PlacementAction, isRunningTest } from './recorded-plan.js';
 import type { DRPlacementControl, DrpcSpec } from './types.js';
 import { findPrimaryOutage, findSpecRefusal } from './waits.js';
-import { describeMoveRisk, findCopyRisk } from './copy-risk.js';
-import { asWarning, type Warning } from '../core/warning.js';
+import { describeMoveRisk, findCopyRisk, awaitsLossAcceptance } from './copy-risk.js';
+import { formatMoveKey, parseStaleRequest } from './requests.js';
 
 /** The move that a spec requests. Without an action, the application stays where it was deployed. */
 export interface PlacementMove {
@@ -66,7 +66,8 @@ export function buildLossAcceptance(
     [PLACEMENT_ANNOTATIONS.resolve]: `accept-loss/${generation}`,
   });
   const { generation = 0 } = control.metadata;
-  const keepsSource = findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary';
+  const keepsSource =
+    awaitsLossAcceptance(control) || findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary';
   const plan = recordedPlanOf(control);
   const isRunning =
     plan?.done === undefined &&
@@ -92,8 +93,43 @@ export function buildEmergencyMark(
     move.action === 'Failover' &&
     !move.dryRun &&
     annotations?.[PLACEMENT_ANNOTATIONS.emergency] !== marked &&
-    (!isRequested || findRamenCondition(control, 'Stuck')?.reason === 'CopyIncomplete');
+    (!isRequested || !hasMoveBegun(control, move));
   return isNeeded ? { [PLACEMENT_ANNOTATIONS.emergency]: marked } : undefined;
+}
+
+/** The move of the running plan, or else the last one. A spec that requests it changes nothing. */
+export function moveInEffectOf(control: DRPlacementControl): PlacementMove {
+  const plan = recordedPlanOf(control);
+  return plan === undefined ||
+    plan.done !== undefined ||
+    plan.action === 'Deploy' ||
+    plan.sequence === 'revert'
+    ? lastMoveOf(control)
+    : { action: plan.action, cluster: plan.target, dryRun: plan.dryRun };
+}
+
+/** Whether the move in the spec waits for a new request (P9.7). */
+export function isRequestHeld({ metadata, spec }: DRPlacementControl): boolean {
+  const stale = parseStaleRequest(metadata.annotations?.[PLACEMENT_ANNOTATIONS.staleRequest]);
+  const { action, cluster, dryRun } = moveOf(spec);
+  return stale?.isHeld === true && !dryRun && stale.move === formatMoveKey(action, cluster);
+}
+
+/** The annotation that requests a held move again. Undefined if this move is not held. */
+export const buildRenewal = (
+  control: DRPlacementControl,
+  move: PlacementMove,
+  now: number,
+): Record<string, string> | undefined =>
+  requestsMove(control.spec, move) && isRequestHeld(control)
+    ? { [PLACEMENT_ANNOTATIONS.requestedAt]: new Date(now).toISOString() }
+    : undefined;
+
+/** Whether the application is where the move leads, or on its way there. */
+export function hasMoveBegun(control: DRPlacementControl, move: PlacementMove): boolean {
+  const { action, cluster, dryRun } = moveInEffectOf(control);
+  const isThere = primaryClusterOf(control) === cluster;
+  return cluster === move.cluster && dryRun === move.dryRun && (isThere || action === move.action);
 }
 
 /** Returns the last completed move. Requesting it again ends a test failover (P8.3). */
@@ -184,13 +220,6 @@ export function describeDoubt(control: DRPlacementControl, move: PlacementMove):
     .find((condition) => condition?.status !== 'True');
   return unmet && `it is not ${unmet.type}: ${unmet.message ?? unmet.reason}`;
 }
-
-/** The warning for a relocation, which changes a field that manifests declare (P29.6). */
-export const describeDeclaredCluster = (cluster: string): Warning =>
-  asWarning(
-    'DeclaredInGit',
-    `if Git or a manifest declares spec.preferredCluster, set it to ${cluster} there too, and remove a declared spec.action; applying the old values moves the application back`,
-  );
 
 /** Whether the requested end of a test needs a user, because its primary cluster is lost (P8.3). */
 export const isEndOfTestStuck = (control: DRPlacementControl): boolean =>

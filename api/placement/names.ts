@@ -63,6 +63,14 @@ export const PLACEMENT_ANNOTATIONS = {
   priority: `${GROUP}/priority`,
   /** Set by an Emergency run: the generation whose failover does not wait for a whole copy (P29.2). */
   emergency: `${GROUP}/emergency`,
+  /** Set by users: "true" if the application needs no volume, or the names of the claims that it may lose (P18.2). */
+  noData: `${GROUP}/no-data`,
+  /** Set by users: when the move in the spec was requested (RFC 3339). A new time releases a held one (P9.7). */
+  requestedAt: `${GROUP}/requested-at`,
+  /** On the DRPlacementControl: the request that may no longer be wanted, JSON (P9.5). */
+  staleRequest: `${GROUP}/stale-request`,
+  /** On the DRPlacementControl: the copy whose age its primary has confirmed, JSON (P29.8). */
+  oldCopy: `${GROUP}/old-copy`,
   /** Manual requests from users. */
   resolve: `${GROUP}/resolve`,
   abandon: `${GROUP}/abandon`,
@@ -72,6 +80,10 @@ export const PLACEMENT_ANNOTATIONS = {
   requests: `${GROUP}/requests`,
   /** Allows deletion of the object even if its workflow is unreachable (P12.4). */
   forceDelete: `${GROUP}/force-delete`,
+  /** On the ManifestWorks of fences, followed by the UID of a DRPlacementControl whose workload may still run (P23.5). */
+  writerPrefix: `${GROUP}/writer.`,
+  /** Set by users on a DRCluster: the generation that may unfence it without proof that its workloads have stopped. */
+  workloadsStopped: `${GROUP}/workloads-stopped`,
   /** On MaintenanceMode ManifestWorks, followed by the UID of a DRPlacementControl that needs the mode (P14.3). */
   claimPrefix: `${GROUP}/claim.`,
 } as const;
@@ -81,6 +93,8 @@ export const RECORDED_ANNOTATIONS: readonly string[] = [
   PLACEMENT_ANNOTATIONS.plan,
   PLACEMENT_ANNOTATIONS.steps,
   PLACEMENT_ANNOTATIONS.claims,
+  PLACEMENT_ANNOTATIONS.staleRequest,
+  PLACEMENT_ANNOTATIONS.oldCopy,
   ANNOTATIONS.waits,
   RAMEN_ANNOTATIONS.lastAction,
   RAMEN_ANNOTATIONS.lastCluster,

@@ -5,7 +5,12 @@
 import type { ObjectMeta } from '../core/schema.js';
 
 interface Meta extends ObjectMeta {
-  managedFields?: { manager?: string; subresource?: string; fieldsV1?: Record<string, unknown> }[];
+  managedFields?: {
+    manager?: string;
+    operation?: string;
+    subresource?: string;
+    fieldsV1?: Record<string, unknown>;
+  }[];
 }
 
 interface Typed {
@@ -209,7 +214,10 @@ export interface VolumeReplicationGroup extends Typed {
 
 export interface ManifestWork extends Typed {
   spec: {
-    deleteOption?: { propagationPolicy?: string };
+    deleteOption?: {
+      propagationPolicy?: string;
+      selectivelyOrphans?: { orphaningRules?: { group?: string; resource: string; name: string }[] };
+    };
     workload?: { manifests?: Record<string, unknown>[] };
     executor?: unknown;
   };

@@ -63,7 +63,7 @@ it(
     const [image = ''] = (await env.west.images()).filter((one) => one.includes(`${app.namespace}.`));
     const written = await env.west.lines(image);
     await env.west.updateSettings({ viewDead: true });
-    const { code, out } = await cli(app, 'failover', 'app', 'east', '--strict', '--yes');
+    const { code, out } = await cli(app, 'failover', 'app', 'east', '--watch', '--yes');
     expect([code, out]).toEqual([1, expect.stringContaining('the copy on east is incomplete')]);
     await env.reset();
     expect(await app.waitForCondition('Stuck', 'SourceStillPrimary')).toContain(
@@ -88,38 +88,37 @@ it(
     expect(findRamenCondition(await app.get(), 'Protected')).toMatchObject({ status: 'False' });
     const { err } = await cli(app, 'relocate', 'app', 'west', '--yes');
     expect(err).toContain('the relocation waits, and the application keeps running');
-    expect(err).toContain('set it to west there too');
+
     await app.waitUntilWaitingAt('R1');
     await app.waitForWriteOn('east');
     await env.reset();
     await app.waitUntilIdleOn('west');
 
-    const warnings: string[] = [];
-    const patch = { spec: { preferredCluster: 'east' } };
-    await env.hub.patch(app.key, patch, {
-      kind: 'merge',
-      dryRun: true,
-      fieldManager: 'argocd',
-      onWarning: (text) => warnings.push(text),
-    });
-    expect(warnings.join()).toContain('this edit starts Relocate to east');
     await app.remove();
   },
 );
 
-it('counts and names an application that starts without data [P29.5] [P29.6]', LONG_TIMEOUT, async () => {
+it('counts and names an application that starts without data [P29.5]', LONG_TIMEOUT, async () => {
   const app = await new TestApplication(env, 'empty').create({
     spec: { pvcSelector: { matchLabels: { app: 'other' } } },
   });
   await app.until(isDrpcIdle);
   await app.waitForCondition('CopyAtRisk', 'NoClaims');
-  const { code, out, err } = await cli(app, 'failover', '--from', 'east', '--strict', '--yes');
-  expect(err).toContain('it starts there without data');
+  const failOver = (...flags: string[]) => cli(app, 'failover', '--from', 'east', '--yes', ...flags);
+  expect(await failOver()).toMatchObject({ code: 5, out: expect.stringContaining('no-data=true') });
+  expect(await app.decisions()).toEqual(['east']);
+  await env.east.updateSettings({ viewDead: true });
+  await app.until((now) => primaryClusterOf(now) === 'west');
+  const { code, out } = await failOver();
   expect([code, out]).toEqual([
     1,
-    expect.stringMatching(/app: west has none of .*\n.*1 available, 0 stuck, 1 without data/),
+    expect.stringMatching(
+      /app: west has none of .*\n.*1 available, 0 stuck, 1 without data\nheld, .*empty-\w+\/app/,
+    ),
   ]);
+  expect([(await failOver('--no-strict')).code, (await failOver('--accept-loss')).code]).toEqual([0, 0]);
   await app.waitForEvent('WithoutData');
+  await env.reset();
   await app.waitForCondition('Stuck', 'NoClaimsProtected');
   expect(
     await env.east.kube.get({ ...SIM_KINDS.claim, namespace: app.namespace, name: 'data' }),
@@ -168,3 +167,38 @@ it('names a claim that never synced, and goes on once it is deleted [P27.6]', LO
   expect(primaryClusterOf(await app.until(isDrpcIdle))).toBe('west');
   await app.remove();
 });
+
+it(
+  'does not relocate a claim that the selector misses, until it is selected [P18.11]',
+  LONG_TIMEOUT,
+  async () => {
+    const app = await new TestApplication(env, 'uploads').deploy();
+    const { namespace } = app;
+    const { data } = sampleApplication(namespace) as { data: { manifests: string } };
+    const claim = JSON.parse(data.manifests.split('\n')[0]!) as { metadata: { labels: object } };
+    const deployWith = (labels: object) => {
+      const uploads = JSON.stringify({ ...claim, metadata: { name: 'uploads', labels } });
+      const manifests = `${data.manifests}\n---\n${uploads}`;
+      return env.hub.patch(
+        { ...SIM_KINDS.configMap, namespace, name: 'app' },
+        { data: { manifests } },
+        { kind: 'merge' },
+      );
+    };
+    await deployWith({});
+    expect(await app.waitForCondition('Protected', 'Error')).toContain(`${namespace}/uploads`);
+    await app.relocate('west');
+    expect(await app.waitForCondition('Stuck', 'NoClaimsProtected')).toContain(`${namespace}/uploads`);
+    const key = { ...SIM_KINDS.claim, namespace, name: 'uploads' };
+    const readVolumeOn = async (site: 'east' | 'west') =>
+      (await env[site].kube.get<{ spec: { volumeName?: string } }>(key))?.spec.volumeName;
+    const volume = await poll(() => readVolumeOn('east'), Boolean);
+    expect(await app.decisions()).toEqual(['east']);
+
+    await deployWith(claim.metadata.labels);
+    await env.east.kube.patch(key, { metadata: { labels: claim.metadata.labels } }, { kind: 'merge' });
+    await app.until((now) => isDrpcIdle(now) && primaryClusterOf(now) === 'west');
+    expect(await readVolumeOn('west')).toBe(volume);
+    await app.remove();
+  },
+);

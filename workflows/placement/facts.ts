@@ -6,6 +6,9 @@ import type {
   VrgWant,
   WorkFacts,
 } from './contract/observation.js';
+import { formatTruncatedList } from '../../api/core/text.js';
+
+const MAX_NAMED_CLAIMS = 10;
 
 export type FoundVrg = Extract<ClusterAnswer, { kind: 'Found' }>;
 
@@ -81,9 +84,19 @@ export function describeClusterAnswer(answer: ClusterAnswer): string {
   }
 }
 
-/** Describes a primary that protects no claim. */
-export const describeNoClaims = ({ hub }: PlacementObservation, cluster: string): string =>
-  `spec.pvcSelector selects no PersistentVolumeClaim for the VolumeReplicationGroup in namespace ${hub.vrgNamespace} on ${cluster}`;
+/** Whether a cluster protects no claim, although the application may have data (P18.2). */
+export const lacksClaims = (obs: PlacementObservation, cluster: string): boolean =>
+  foundVrgOf(obs, cluster)?.vrg.hasNoClaims === true && obs.hub.drpc?.hasNoData !== true;
+
+/** Describes the claims that a move would delete although this primary does not protect them, if any (P18.2, P18.11). */
+export function describeUnprotectedClaims(obs: PlacementObservation, cluster: string): string | undefined {
+  if (lacksClaims(obs, cluster))
+    return `spec.pvcSelector selects no PersistentVolumeClaim for the VolumeReplicationGroup in namespace ${obs.hub.vrgNamespace} on ${cluster}`;
+  const claims = obs.unprotectedClaims?.[cluster] ?? [];
+  return claims.length === 0
+    ? undefined
+    : `${cluster} does not protect the deployed claims ${formatTruncatedList(claims, MAX_NAMED_CLAIMS)}`;
+}
 
 /** Describes the decisions for a status message. */
 export const describeDecisions = ({

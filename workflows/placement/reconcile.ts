@@ -46,6 +46,8 @@ import { handlePlacementManualRequest } from './requests/manual-requests.js';
 import { maintainVolSync, volSyncDueAt } from './upkeep/volsync-upkeep.js';
 import { maintainPeerCopies } from './upkeep/peer-copies.js';
 import { findTrustedTarget } from './moves/short-path.js';
+import { mustConfirmCopyAge, observeCopyAge } from './requests/copy-gate.js';
+import { PLACEMENT_ANNOTATIONS } from '../../api/placement/names.js';
 
 /** Runs one reconcile. Returns true once the placement has been deleted. */
 export async function reconcilePlacement(placement: PlacementContext): Promise<boolean> {
@@ -76,6 +78,10 @@ export async function reconcilePlacement(placement: PlacementContext): Promise<b
   else if (isHubRolledBack(placement, obs)) placement.mustAdopt = true;
   else {
     await recordLostEnd(placement, obs);
+    if (hasUnrecordedCopyAge(placement, obs))
+      await recordPlacementAnnotations(placement, {
+        [PLACEMENT_ANNOTATIONS.oldCopy]: state.oldCopy === undefined ? null : JSON.stringify(state.oldCopy),
+      });
     for (const cluster of listUnadoptedClusters(placement)) await adoptLate(placement, obs, cluster);
     // The primary has not been read for a deletion that has arrived since (P12.6).
     const isNewDeletion = !wasRetiring && effects.retiring() !== undefined;
@@ -96,6 +102,10 @@ async function recordLostEnd(placement: PlacementContext, { hub }: PlacementObse
   if (shown?.done === undefined && shown?.fence === last.fence && shown.plan === last.plan)
     await recordPlacementAnnotations(placement, { [RECORDED_ANNOTATIONS.plan]: JSON.stringify(last) });
 }
+
+/** The next epoch may find the primary dead, and could not confirm the age again (P29.8). */
+const hasUnrecordedCopyAge = ({ state, effects }: PlacementContext, { hub }: PlacementObservation): boolean =>
+  state.oldCopy?.lastSync !== hub.drpc?.oldCopy?.lastSync && effects.isPatched('placement-holds-known-loss');
 
 async function handleManualRequests(placement: PlacementContext): Promise<void> {
   for (const request of placement.effects.takeManualRequests())
@@ -125,19 +135,22 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
     freshReads.length === 0 &&
     running !== undefined &&
     !needsMaintenanceModes(running, placement.obs);
+  const fresh = [
+    ...new Set([
+      ...(planned?.fresh ?? []),
+      ...freshReads,
+      ...(running === undefined ? clustersMissingVrg(placement) : []),
+      ...(state.home !== undefined && mustConfirmCopyAge(placement) ? [state.home] : []),
+    ]),
+  ];
   const task: Omit<ObserveTask, 'authority' | 'site'> = {
     clusters: all,
-    fresh: [
-      ...new Set([
-        ...(planned?.fresh ?? []),
-        ...freshReads,
-        ...(running === undefined ? clustersMissingVrg(placement) : []),
-      ]),
-    ],
+    fresh,
     trusted: findTrustedTarget(placement),
     awaited: { ...expectedTokensOf(state, all), ...planned?.awaited },
     ...viewPaceFor(placement, { read: all, isAsking: freshReads.length > 0 }),
     listsStoredClaims,
+    listsDeployedClaims: mayDeleteClaims(placement, freshReads.length > 0) || undefined,
     ...(isBrief && { isBrief }),
     // Only the first read for a check may use the cache, because a poll follows soon. Later waits may be long.
     ...(isBrief && placement.obs !== undefined && placement.waiting === undefined && { mayRecall: true }),
@@ -150,6 +163,7 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
     running === undefined || name === undefined ? 'observe' : `observe: ${stepSummaryOf(name, running)}`;
   const obs = await effects.observe(task, summary);
   applyObservation(placement, obs);
+  observeCopyAge(state, obs, fresh);
   if (state.sourceQuery === 'due' || running === undefined) delete state.sourceQuery;
   placement.pace = task.pace;
   if (running === undefined) delete placement.observedPosition;
@@ -163,6 +177,11 @@ const followsSource = (state: PlacementState, plan: RunningPlan): boolean =>
   plan.record.action === 'Failover' &&
   awaitedClaimsOf(state) !== undefined &&
   !outlineOf(stepNameOf(plan)).holdsTest;
+
+/** The gates before GitOps removes the application from a cluster: R1 and F9. */
+const mayDeleteClaims = ({ state: { running }, effects }: PlacementContext, isAsking: boolean): boolean =>
+  (isAsking && effects.desired().spec.action === 'Relocate') ||
+  (running?.part === 'gate' && outlineOf(stepNameOf(running)).cleansOldPrimary === 'release');
 
 function findStoreListing(
   { state: { running }, effects }: PlacementContext,
@@ -214,6 +233,7 @@ function hasAbandonedReturned(state: PlacementState, obs: PlacementObservation):
 /** Waits while no plan is running, either for the gate of a pending request or for any change. */
 async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservation): Promise<void> {
   const { effects, state, request } = placement;
+  if (mustConfirmCopyAge(placement)) return;
   if (request !== undefined) {
     const step = request.action === 'Relocate' ? REQUEST_GATES.relocate : REQUEST_GATES.failover;
     const age = effects.now() - request.since;

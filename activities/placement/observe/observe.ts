@@ -1,5 +1,5 @@
 /** `placement.observe`: reads the hub's state of a DRPlacementControl and the VRGs on its clusters (P3). */
-import { findRamenCondition } from '../../../api/placement/control.js';
+import { findRamenCondition, declaresNoData } from '../../../api/placement/control.js';
 import { isFencedNow } from '../../../api/placement/fenced.js';
 import { schedulingIntervalMs } from '../../../api/placement/policy.js';
 import { vrgInWork } from '../../../api/placement/managed-objects.js';
@@ -35,6 +35,10 @@ import { listStoredClaims } from '../stores/stored-claims.js';
 import { workFacts } from './work-facts.js';
 import type { UserPlacement } from '../../../api/placement/placement-rule.js';
 import { needsPeerCopies } from '../../../api/placement/recipe.js';
+import { findFreshRequestTime, listAppliedFields } from '../../../api/placement/request-origin.js';
+import { parseStaleRequest } from '../../../api/placement/requests.js';
+import { findUnprotectedClaims, listDeployedClaims } from '../../../api/placement/deployed-claims.js';
+import { parseOldCopy } from '../../../api/placement/peer-copy.js';
 
 /** Also creates or recreates views, as the task requests. */
 export async function observeDrpc(
@@ -69,6 +73,7 @@ export async function observeDrpc(
     stored: needsStoredClaims(task, Object.values(clusters))
       ? await listStoredClaims({ hub, signal }, scene)
       : undefined,
+    unprotectedClaims: task.listsDeployedClaims && (await listUnprotectedClaims(hub, scene, live)),
     pendingViews: Object.fromEntries(
       readings.flatMap(([cluster, { pendingView }]) => (pendingView ? [[cluster, pendingView]] : [])),
     ),
@@ -78,6 +83,20 @@ export async function observeDrpc(
     hub: { liveStores, ...(await readHubFacts(hub, scene, task, { answers: clusters, live, claims })) },
     clusters,
   };
+}
+
+async function listUnprotectedClaims(
+  hub: PlacementHubClient,
+  { drpc, names }: DrpcContext,
+  live: ClusterFactsInput['live'],
+): Promise<PlacementObservation['unprotectedClaims']> {
+  if (drpc === undefined) return undefined;
+  const deployed = await listDeployedClaims(hub.gitOpsObjects(names.drpc.namespace), drpc);
+  return Object.fromEntries(
+    Object.entries(live).flatMap(([cluster, vrg]) =>
+      vrg?.spec.replicationState === 'primary' ? [[cluster, findUnprotectedClaims(deployed, drpc, vrg)]] : [],
+    ),
+  );
 }
 
 function needsStoredClaims({ listsStoredClaims }: ObserveTask, answers: readonly ClusterAnswer[]): boolean {
@@ -131,7 +150,7 @@ async function readHubFacts(
   return {
     leaseHeld: lease.isHeld,
     leaseRenewedAt: lease.renewedAt,
-    ...(drpc !== undefined && { drpc: drpcFacts(drpc) }),
+    ...(drpc !== undefined && { drpc: drpcFacts(drpc, hub.kube.now()) }),
     vrgNamespace: names.vrgNamespace,
     ...(policy !== undefined && { policy: policyFacts(policy, scene.isMetro) }),
     ...(placement !== undefined && { placement: placementFacts(placement, names.drpc) }),
@@ -240,7 +259,7 @@ function placementFacts(
 
 const MAX_PLAN = 4096;
 
-function drpcFacts(drpc: DRPlacementControl): DrpcFacts {
+function drpcFacts(drpc: DRPlacementControl, now: number): DrpcFacts {
   const { metadata, status } = drpc;
   const annotations = metadata.annotations ?? {};
   const text = (name: string): string | undefined => annotations[name];
@@ -267,6 +286,11 @@ function drpcFacts(drpc: DRPlacementControl): DrpcFacts {
       preferredDecision: status?.preferredDecision?.clusterName,
       lastGroupSyncTime: status?.lastGroupSyncTime,
       protectsClaims: primary && (primary.protectedpvcs ?? []).length > 0,
+      hasNoData: declaresNoData(drpc) || undefined,
+      appliedFields: listAppliedFields(drpc),
+      requestedAt: findFreshRequestTime(drpc, now),
+      staleRequest: parseStaleRequest(text(PLACEMENT_ANNOTATIONS.staleRequest)),
+      oldCopy: parseOldCopy(text(PLACEMENT_ANNOTATIONS.oldCopy)),
       isEmergency: text(PLACEMENT_ANNOTATIONS.emergency) === String(metadata.generation) || undefined,
     }),
     conditions: omitUndefined({ Available: available, PeerReady: peerReady }),

@@ -21,16 +21,6 @@ export const PLACEMENT_WARNINGS = {
     'The DRPolicy of a deployed application has `networkMappingRef`.',
     'After a move, virtual machines keep the static addresses of the other site.',
   ],
-  ImpliedMove: [
-    'WrongResult',
-    'An edit changes the cluster of an action that is still in the spec.',
-    'A move starts, also if an old manifest was applied by accident. A failover loses the writes since the last sync.',
-  ],
-  DeclaredInGit: [
-    'WrongResult',
-    'A manifest may declare the `spec.action` or `spec.preferredCluster` that a command changes.',
-    'The next sync of that manifest can move the application back.',
-  ],
   ManagedAnnotation: [
     'Harmless',
     'An edit changes an annotation that Drover manages.',
@@ -47,14 +37,14 @@ export const PLACEMENT_WARNINGS = {
     'The application moves with priority 0.',
   ],
   SourceAvailable: [
-    'LostData',
-    'A failover leaves a cluster that is still available or primary.',
-    'Writes since the last sync are lost, which a relocation would have kept.',
+    'Requested',
+    'A failover leaves a cluster that is still available or primary, on a new request.',
+    'Writes since the last sync are lost, which a relocation would have kept. A request that has waited, or that an apply repeats, is held.',
   ],
   CopyOld: [
-    'LostData',
+    'Requested',
     'A failover goes to a copy that is older than three sync intervals.',
-    'The failover goes on, and the newer data on the source is discarded when the source is cleaned up.',
+    'It waits while the source is healthy. Otherwise the newer data on the source is kept until a user accepts the loss.',
   ],
   CopyIncomplete: [
     'Requested',
@@ -67,13 +57,13 @@ export const PLACEMENT_WARNINGS = {
     'A failover uses the copy as it is. The prompt shows the last known sync.',
   ],
   WithoutData: [
-    'LostData',
+    'Requested',
     'A failover moves an application whose `spec.pvcSelector` selects no claim.',
-    'The application starts without its data, and the failover succeeds.',
+    'It waits while the source is healthy. Otherwise the source keeps its volumes, and the command or action fails, unless the loss is accepted or the run is an Emergency.',
   ],
   MoveWaits: [
     'Harmless',
-    'A cluster or the copy is not ready for a move, or a move would remove an application that has no protected claim.',
+    'A cluster or the copy is not ready for a move, or a move would delete a claim that is not protected.',
     'The move waits before the step concerned, and its status says why.',
   ],
   LossAccepted: [
@@ -113,8 +103,8 @@ export const PLACEMENT_WARNINGS = {
   ],
   AbandonsOnlyCopy: [
     'LostData',
-    'The cluster to abandon has the only whole copy of the data.',
-    'That copy is overwritten or deleted, without a separate acceptance of the loss.',
+    'The cluster to abandon is the silent primary of a deleted placement, or has the only whole copy in a failover that release 0.4.0 began.',
+    'The last copy is deleted or overwritten, without a separate acceptance of the loss.',
   ],
   WorkflowReplaced: [
     'Requested',
@@ -134,7 +124,7 @@ export const PLACEMENT_WARNINGS = {
   VrgWithoutWork: [
     'LostData',
     'The hub refuses a ManifestWork for an adopted VolumeReplicationGroup.',
-    'Drover keeps trying. After an hour without one, the work agent deletes the group, which can delete its volumes.',
+    'Drover keeps trying. After its grace period, an hour by default, the work agent deletes the group, which can delete its volumes.',
   ],
   VrgsLeft: [
     'Harmless',

@@ -2,6 +2,8 @@
 import type { AwaitedClaims } from '../../../api/placement/awaited-claims.js';
 import type { PlacementAction, WriteToken } from '../contract.js';
 import type { WarningCode } from '../../../api/core/warning.js';
+import type { StaleRequest } from '../../../api/placement/requests.js';
+import type { OldCopy } from '../../../api/placement/peer-copy.js';
 
 export interface PlacementObservation {
   /** When the observation was completed (RFC 3339). */
@@ -15,6 +17,8 @@ export interface PlacementObservation {
   isCrowded?: boolean;
   /** Set if it was requested. */
   stored?: StoredClaims;
+  /** If it was requested: the claims that GitOps deploys and a primary does not protect, by cluster (P18.11). */
+  unprotectedClaims?: Record<string, string[]>;
 }
 
 /** The claims in the S3 store from which a promotion would restore (P27.3). */
@@ -192,6 +196,16 @@ export interface DrpcFacts {
   protectsClaims?: boolean;
   /** An Emergency run has requested this generation. */
   isEmergency?: true;
+  /** The fields of the spec's move that only an apply has set (P9.6). */
+  appliedFields?: string[];
+  /** `D/requested-at`, while it is fresh. */
+  requestedAt?: string;
+  /** The value of `D/stale-request`. */
+  staleRequest?: StaleRequest;
+  /** The value of `D/old-copy`. */
+  oldCopy?: OldCopy;
+  /** The application has declared that it needs no volume (P18.2). */
+  hasNoData?: true;
   conditions: Partial<Record<'Available' | 'PeerReady', { status: string; reason: string }>>;
 }
 

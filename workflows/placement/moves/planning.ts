@@ -17,9 +17,10 @@ import { goDuration } from '../status/waits.js';
 import { isFailoverSkipped } from '../requests/request-gates.js';
 import { cleanupClusterOf } from '../../../api/placement/situation.js';
 import { findCopyOrigin, isCopySkipped } from '../requests/copy-gate.js';
-import { describePeerCopy, type PeerCopy } from '../../../api/placement/peer-copy.js';
+import { describePeerCopy, type PeerCopy, lacksData } from '../../../api/placement/peer-copy.js';
 import { targetCopyOf } from '../../../api/placement/recorded-copy.js';
 import { warningEvent } from '../../../api/core/warning.js';
+import { recordUsedRequests } from '../requests/used-requests.js';
 
 /** The number of ended plans kept for the `progress` query. */
 const MAX_PAST = 10;
@@ -38,6 +39,7 @@ interface NewPlan {
   intent: PlacementIntent;
   home: string;
   copy?: PeerCopy | undefined;
+  keepsCopy?: true | undefined;
 }
 
 /**
@@ -45,13 +47,14 @@ interface NewPlan {
  */
 export async function beginPlan(
   placement: PlacementContext,
-  { sequence, intent, home, copy }: NewPlan,
+  { sequence, intent, home, copy, keepsCopy }: NewPlan,
 ): Promise<void> {
   const { state, effects } = placement;
   const { running } = state;
   const clusters = state.clusters ?? [home, intent.to];
   const now = effects.now();
   const copyOrigin = findCopyOrigin({ state, obs: placement.obs }, home);
+  const used = recordUsedRequests(placement);
   if (running !== undefined) await supersede(placement, running);
   const isNew = running === undefined || !isDroppable(running, isDecisionGone(placement, running));
   const before = running === undefined || isNew ? snapshotForDrop(placement) : running.before;
@@ -70,6 +73,9 @@ export async function beginPlan(
           ? { ...beforeOf(placement, before.shown), ...(copyOrigin && { copyOrigin }) }
           : running.record.before,
       ...(copy && { copy }),
+      loss: sequence === 'failover' ? findLossState(placement, intent, copy) : undefined,
+      keepsCopy,
+      used,
     },
     sequence,
     index: 0,
@@ -93,6 +99,16 @@ export async function beginPlan(
   enterStep(placement, atStep(plan, 0, now));
   // Only now is the source known, and it may not answer again.
   if (placement.obs !== undefined) observeProtectedClaims({ state, obs: placement.obs });
+}
+
+function findLossState(
+  { state, effects }: PlacementContext,
+  { to, generation }: PlacementIntent,
+  copy: PeerCopy | undefined,
+): RecordedPlan['loss'] {
+  if (copy?.cluster !== to || !lacksData(copy) || !effects.isPatched('placement-holds-known-loss'))
+    return undefined;
+  return state.lossAcceptedFor === generation || isCopySkipped(state, generation) ? 'Accepted' : 'Pending';
 }
 
 const precedesDeletion = ({ effects }: PlacementContext): boolean =>

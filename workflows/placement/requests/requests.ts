@@ -9,7 +9,7 @@ import { stepNameOf } from '../moves/plan.js';
 import type { PlacementState, RunningPlan, PlacementIntent } from '../state.js';
 import type { PlacementSequenceName } from '../terms.js';
 import { holdsStoppedVolumes } from '../upkeep/safe-deletion.js';
-import { checkRequestGate } from './request-gates.js';
+import { checkRequestGate, checkRequestIsWanted } from './request-gates.js';
 import type { PeerCopy } from '../../../api/placement/peer-copy.js';
 import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
 
@@ -23,6 +23,7 @@ export type PlacementRequestDecision =
       intent: PlacementIntent;
       home: string;
       copy?: PeerCopy | undefined;
+      keepsCopy?: true | undefined;
     }
   | { kind: 'drop' }
   | { kind: 'turn'; intent: PlacementIntent }
@@ -75,6 +76,7 @@ export function freshReadsForRequest(state: PlacementState, desired: Desired<Pla
   const { running, clusters } = state;
   if (intent === undefined || clusters === undefined || !clusters.includes(intent.to)) return [];
   if (running === undefined && isSameIntent(state.settled, intent)) return [];
+  if (state.stale !== undefined) return state.stale.isHeld ? [] : [...clusters];
   if (running !== undefined && !WITH_GATE.has(resolutionOf(state, running, intent, desired, false)))
     return [];
   switch (intent.action) {
@@ -106,7 +108,16 @@ export function decidePlacementRequest(context: PlacementRequestContext): Placem
   }
   const intent = placementIntentOf(desired, state);
   if (intent === undefined) return { kind: 'handled' };
-  if (running !== undefined) return resolveConflict(context, running, intent);
+  if (running !== undefined) {
+    // Otherwise a sync could drop or reverse the plan, which passes no gate.
+    const wanted =
+      state.stale?.cause === 'apply'
+        ? checkRequestIsWanted(context, running.record.target, intent)
+        : undefined;
+    return wanted?.ok === false
+      ? { kind: 'wait', intent, wait: wanted }
+      : resolveConflict(context, running, intent);
+  }
   if (isSameIntent(state.settled, intent)) return { kind: 'handled', settled: intent };
   return decideWhileIdle(context, intent);
 }
@@ -126,8 +137,10 @@ function decideWhileIdle(
     case 'Deploy':
       return { kind: 'begin', sequence: 'deploy', intent, home: intent.to };
     case 'Failover': {
-      if (intent.to === state.home)
-        return { kind: 'begin', sequence: 'failoverHome', intent, home: intent.to };
+      if (intent.to === state.home) {
+        const keepsCopy = hasIdlePeer(context, intent.to) || undefined;
+        return { kind: 'begin', sequence: 'failoverHome', intent, home: intent.to, keepsCopy };
+      }
       return beginIfGatePasses(
         context,
         intent,
@@ -145,6 +158,17 @@ function decideWhileIdle(
       return beginIfGatePasses(context, intent, 'relocate', findSourceCluster(context, intent.to));
     }
   }
+}
+
+/** Whether the peer has been a secondary since the application last ran there (P29.7). */
+function hasIdlePeer({ state, keepsIdleCopy }: PlacementRequestContext, home: string): boolean {
+  const peer = otherClusterOf(state.clusters ?? [home, home], home);
+  return (
+    state.last?.done !== 'Abandoned' &&
+    state.written[peer]?.replicationState === 'secondary' &&
+    state.placed[peer] === false &&
+    keepsIdleCopy()
+  );
 }
 
 /** Only the cleanup of a failover removes a retained decision, and that resumes only while no plan runs (P12.3). */

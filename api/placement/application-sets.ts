@@ -1,8 +1,8 @@
 /** Finds the namespace to which Argo CD deploys the application of a Placement (P1.6). Pure. */
-import { objectsInList } from '../../api/placement/managed-objects.js';
-import { RAMEN_LABELS, placementDecisionName } from '../../api/placement/names.js';
-import type { LabelSelector } from '../../api/placement/types.js';
-import type { ApplicationDestination } from '../../api/placement/validate.js';
+import { objectsInList } from './managed-objects.js';
+import { RAMEN_LABELS, placementDecisionName } from './names.js';
+import type { LabelSelector } from './types.js';
+import type { ApplicationDestination } from './validate.js';
 import { evaluateSelector } from '../core/label-selector.js';
 
 interface Template {
@@ -42,7 +42,10 @@ export function findApplicationDestination(
   return destinations.find(({ kind }) => kind === 'ambiguous') ?? first ?? destinations[0];
 }
 
-function usesPlacement({ clusterDecisionResource, matrix, merge }: Generator, placement: string): boolean {
+export function usesPlacement(
+  { clusterDecisionResource, matrix, merge }: Generator,
+  placement: string,
+): boolean {
   if (objectsInList((matrix ?? merge)?.generators).some((child) => usesPlacement(child, placement)))
     return true;
   if (!clusterDecisionResource) return false;
