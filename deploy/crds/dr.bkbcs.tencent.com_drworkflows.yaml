@@ -1672,7 +1672,7 @@ spec:
                             description: "Failover only: start a test copy without moving the application (default false). A Drill always tests."
                             type: boolean
                           acceptLoss:
-                            description: Continue from an incomplete copy, and without the claims that the cluster cannot restore (default false). It needs the verb resolve. Tests and the undo never do.
+                            description: Continue from an incomplete, old or missing copy, and without the claims that the cluster cannot restore (default false). It needs the verb resolve. Tests and the undo never do.
                             type: boolean
                           until:
                             description: "Available (Failover's default): wait until it runs on the cluster. Completed (Relocate's default): wait until its peer is also ready."

@@ -47,6 +47,7 @@ it('[F7.6] the revert of a restore drops its tenant only with consent', { timeou
   const { code, out, err } = await cli('revert restored --watch --yes');
   expect(out + err).toContain('drover flow protect obtenant/shop-restored');
   expect([code, await countDrops()]).toEqual([1, 0]);
+  expect(await succeed('upgrade --check')).toMatch(/protected-primaries[^]*shop-restored/);
   await succeed('flow protect obtenant/shop-restored --off');
   await succeed('revert restored --watch --yes');
   expect(await countDrops()).toBe(1);

@@ -764,6 +764,16 @@ rules:
       - create
       - patch
       - delete
+  - apiGroups:
+      - policy
+    resources:
+      - poddisruptionbudgets
+    verbs:
+      - get
+      - list
+      - create
+      - patch
+      - delete
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -3382,7 +3392,7 @@ webhooks:
         scope: Namespaced
     matchConditions:
       - name: stamp
-        expression: 'request.operation != "UPDATE" || object.spec != oldObject.spec || request.userInfo.username != "system:serviceaccount:drover-system:oceanbase-operator-bridge" && ((has(object.metadata.annotations) && "oceanbase.oceanbase.com/taken-by" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/taken-by"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/taken-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/taken-by"] : ""))'
+        expression: 'request.operation != "UPDATE" || object.spec != oldObject.spec || request.userInfo.username != "system:serviceaccount:drover-system:oceanbase-operator-bridge" && ((has(object.metadata.annotations) && "oceanbase.oceanbase.com/taken-by" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/taken-by"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/taken-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/taken-by"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/ignore-deletion" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/ignore-deletion"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/ignore-deletion" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/ignore-deletion"] : ""))'
     namespaceSelector:
       matchExpressions:
         - key: dr.bkbcs.tencent.com/admission
@@ -3705,7 +3715,7 @@ webhooks:
         scope: Namespaced
     matchConditions:
       - name: validate
-        expression: 'request.operation != "UPDATE" || object.spec != oldObject.spec || request.userInfo.username != "system:serviceaccount:drover-system:oceanbase-operator-bridge" && ((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/ignore-deletion" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/ignore-deletion"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/ignore-deletion" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/ignore-deletion"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/mode" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/mode"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/mode" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/mode"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/single-pvc" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/single-pvc"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/single-pvc" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/single-pvc"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/independent-pvc-lifecycle" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/independent-pvc-lifecycle"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/independent-pvc-lifecycle" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/independent-pvc-lifecycle"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/pin-pod-ip" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/pin-pod-ip"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/pin-pod-ip" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/pin-pod-ip"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/deletion-priority" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/deletion-priority"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/deletion-priority" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/deletion-priority"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/independent" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/independent"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/independent" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/independent"] : ""))'
+        expression: 'request.operation != "UPDATE" || object.spec != oldObject.spec || request.userInfo.username != "system:serviceaccount:drover-system:oceanbase-operator-bridge" && ((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/mode" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/mode"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/mode" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/mode"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/single-pvc" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/single-pvc"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/single-pvc" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/single-pvc"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/independent-pvc-lifecycle" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/independent-pvc-lifecycle"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/independent-pvc-lifecycle" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/independent-pvc-lifecycle"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/pin-pod-ip" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/pin-pod-ip"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/pin-pod-ip" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/pin-pod-ip"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/deletion-priority" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/deletion-priority"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/deletion-priority" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/deletion-priority"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/independent" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/independent"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/independent" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/independent"] : ""))'
     namespaceSelector:
       matchExpressions:
         - key: dr.bkbcs.tencent.com/admission
@@ -3740,6 +3750,38 @@ webhooks:
       - name: validate-rescue
         expression: 'request.operation != "UPDATE" || object.spec != oldObject.spec || request.userInfo.username != "system:serviceaccount:drover-system:oceanbase-operator-bridge" && ((has(object.metadata.annotations) && "oceanbase.oceanbase.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/requested-by"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/target-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/target-uid"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/target-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/target-uid"] : ""))'
     namespaceSelector: {}
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+  - name: validate-namespace.oceanbase.oceanbase.com
+    failurePolicy: Ignore
+    timeoutSeconds: 5
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: oceanbase-operator
+        port: 443
+        path: /validate
+    rules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - v1
+        operations:
+          - DELETE
+        resources:
+          - namespaces
+        scope: Cluster
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(oldObject.metadata.deletionTimestamp)"
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
     matchPolicy: Equivalent
     sideEffects: None
     admissionReviewVersions:

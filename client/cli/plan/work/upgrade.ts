@@ -18,7 +18,10 @@ import type { UpgradeState } from '../upgrade/assess.js';
 import { upgradeLines } from '../upgrade/lines.js';
 import { findLiveRuns } from '../upgrade/live-runs.js';
 import { listDeployedComponents, componentsFromPollers } from '../upgrade/components.js';
+import { findAffectedMigrations } from '../upgrade/migration-rules.js';
 import { findAffectedObjects } from '../upgrade/new-rules.js';
+import { findAffectedPlacements } from '../upgrade/placement-rules.js';
+import { findAffectedFlowObjects } from '../upgrade/task-flow-rules.js';
 
 /** Options of `drover upgrade`. */
 export interface UpgradeOptions {
@@ -61,7 +64,12 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
       programs: [...componentsFromPollers(pollers), ...(deployments ?? [])],
       definitions,
       runs,
-      affected: findAffectedObjects({ plans, workflows, executions }),
+      affected: [
+        ...findAffectedObjects({ plans, workflows, executions }),
+        ...(await findAffectedPlacements(kube)),
+        ...(await findAffectedMigrations(kube)),
+        ...(await findAffectedFlowObjects(kube)),
+      ],
     };
     const assessment = assessUpgrade(upgradeState);
     if (options.output !== undefined)

@@ -2180,7 +2180,7 @@ spec:
                   type: object
                   properties:
                     root:
-                      description: Secret for root.
+                      description: "Secret for root. Default for a new primary: the generated Secret `NAME-root`."
                       type: string
                     standbyRo:
                       description: "Secret for the user that standbys use to read the log. Default: generated for the first standby."
@@ -2537,12 +2537,15 @@ spec:
                 supersededBy:
                   description: The OBTenant that a failover has promoted, if it has left this one behind.
                   type: string
+                fencedBy:
+                  description: The OBTenant whose promotion makes this former primary read-only.
+                  type: string
                 credentials:
                   description: The Secrets whose passwords the database has accepted.
                   type: object
                   properties:
                     root:
-                      description: Secret for root.
+                      description: "Secret for root. Default for a new primary: the generated Secret `NAME-root`."
                       type: string
                     standbyRo:
                       description: "Secret for the user that standbys use to read the log. Default: generated for the first standby."

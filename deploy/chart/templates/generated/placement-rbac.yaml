@@ -31,6 +31,17 @@ rules:
   - apiGroups: [addon.open-cluster-management.io]
     resources: [managedclusteraddons]
     verbs: [get, create]
+  # After a restore of the hub, the work agents get more time before they delete what has no ManifestWork.
+  - apiGroups: [cluster.open-cluster-management.io]
+    resources: [restores]
+    verbs: [list]
+  - apiGroups: [config.open-cluster-management.io]
+    resources: [klusterletconfigs]
+    verbs: [create]
+  - apiGroups: [config.open-cluster-management.io]
+    resources: [klusterletconfigs]
+    resourceNames: [global]
+    verbs: [get, patch]
   - apiGroups: [cluster.open-cluster-management.io]
     resources: [managedclusters]
     verbs: [get]
@@ -49,13 +60,21 @@ rules:
   - apiGroups: [apps.open-cluster-management.io]
     resources: [placementrules/status]
     verbs: [patch]
+  # The resources that GitOps tools deploy, to find the claims that a move would delete.
   - apiGroups: [argoproj.io]
-    resources: [applicationsets]
+    resources: [applicationsets, applications]
+    verbs: [list]
+  - apiGroups: [apps.open-cluster-management.io]
+    resources: [subscriptions, subscriptionreports, multiclusterapplicationsetreports]
     verbs: [list]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [hub.ramendr.openshift.io]
     verbs: [get]
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [ramen-hub-operator]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -206,10 +225,21 @@ rules:
   - apiGroups: [apps.open-cluster-management.io]
     resources: [placementrules]
     verbs: [get, list, watch]
+  # The resources that GitOps tools deploy, to find the claims that a move would delete.
+  - apiGroups: [argoproj.io]
+    resources: [applicationsets, applications]
+    verbs: [list]
+  - apiGroups: [apps.open-cluster-management.io]
+    resources: [subscriptions, subscriptionreports, multiclusterapplicationsetreports]
+    verbs: [list]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [hub.ramendr.openshift.io]
     verbs: [get]
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [ramen-hub-operator]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
