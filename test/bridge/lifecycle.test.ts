@@ -121,7 +121,9 @@ describe('the plan of an execution', () => {
       { spec: { serviceAccountName: 'second' } },
       { kind: 'merge' },
     );
-    const undone = await stack.ended(await stack.revert(rerun));
+    // The first run still relies on what the rollback of `call` would undo.
+    const accept = [`NoRollback:${plan}/stage/${plan}/call`];
+    const undone = await stack.ended(await stack.revert(rerun, { accept }));
     expect(undone.status?.phase, undone.status?.message).toBe('Succeeded');
     const revision = await stack.kube.get<KubeObject>({
       apiVersion: 'apps/v1',
