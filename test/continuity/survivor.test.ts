@@ -144,8 +144,9 @@ it('starts a workload, and does not wait for a stop that it has left out [S10.15
 
 it('stops an Emergency run at a Patch that may be a promotion, until a user accepts it [S10.15]', async () => {
   const unaccepted = ['WritesToSurvivor:promotes/promote'];
-  const { status } = await b.ended(await b.start('promotes', EMERGENCY, 'promotes-1'));
-  expect([status.phase, status.unaccepted, await exists('dns')]).toEqual(['Failed', unaccepted, false]);
+  const stopped = await b.ended(await b.start('promotes', EMERGENCY, 'promotes-1'));
+  expect(stopped).toMatchObject({ status: { phase: 'Failed', unaccepted } });
+  expect(await exists('dns')).toBe(false);
   const next = { ...EMERGENCY, continueExecutionRef: 'promotes-1', repeatActions: ['promote'], reason: 'r' };
   const done = await b.run('promotes', { ...next, accept: unaccepted });
   expect([done.status.phase, await exists('dns')]).toEqual(['Succeeded', true]);

@@ -231,7 +231,7 @@ describe('a run', () => {
 
 describe('a value of a response that goes to a nested run or a script [S17.12]', () => {
   const outputs = { token: 'response.body', primary: 'response.body', secretName: 'response.body' };
-  const login = (http = {}) => post({ outputs }, http);
+  const login = (http: object = {}) => post({ outputs }, http);
   const nest = (name, value) => ({
     name: 'b',
     type: 'Plan',
@@ -243,7 +243,7 @@ describe('a value of a response that goes to a nested run or a script [S17.12]',
     terraform: { workspaceRef: { name: 'dns' }, undo: 'None', variables: [variable] },
   });
   const read = (name) => `{{ .outputs.a.values.${name} }}`;
-  const pathsOf = (problems) => listMistakes(problems).map((text) => text.split(':')[0]);
+  const pathsOf = (problems: Problem[]) => listMistakes(problems).map((text) => text.split(':')[0]);
 
   it.each([
     [nest('auth', `Bearer ${read('token')}`), 'plan.params[0].value'],
@@ -272,7 +272,7 @@ describe('a value of a response that goes to a nested run or a script [S17.12]',
     ['token', ['spec.stages[1].workflows[0].params[0].valueFrom.stageOutput']],
     ['primary', []],
   ])('is followed across stages: %s', (name, expected) => {
-    const workflows = {
+    const workflows: Record<string, DRWorkflow> = {
       p: workflowOf([login()]),
       later: workflowOf([nest('x', '{{ .params.given }}')], [{ name: 'given' }]),
     };
