@@ -4,7 +4,7 @@ import { FINALIZERS, MAX_RETRY, NO_OP_TASK } from '../relations.js';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
 import { OBTenantRestore } from '../kinds/restore.js';
-import * as admission from './admission.js';
+import { validate, validateChange, warn } from './admission.js';
 import * as n from './creation-tasks.js';
 import {
   creationStatusOf,
@@ -125,7 +125,7 @@ export const tenant = defineResource(OBTenant, {
   ],
   lane: ({ spec }) => spec.obcluster,
   maxRetry: MAX_RETRY,
-  admission: { ...admission, validateDelete: validateTenantDelete },
+  admission: { validate, validateChange, warn, validateDelete: validateTenantDelete },
   edits,
   observe,
   select({ spec, facts }) {
