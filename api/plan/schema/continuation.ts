@@ -28,6 +28,7 @@ const chainSchema = z
     parts: z.array(partSchema).max(MAX_EARLIER_PARTS).describe('The earlier executions, oldest first.'),
     approvedBy: z
       .array(z.string())
+      .max(100)
       .optional()
       .describe('The approvers, if the first of them was a proposal.'),
     origin: z.string().describe('The UID in idempotency keys and labels. A restore does not change it.'),

@@ -175,7 +175,9 @@ function assertNestedApprovals(
     return;
   }
   const gate = choice === 'skip' ? findNestedApproval(snapshot, action.at) : undefined;
-  const open = nested.approvals.find((one) => !isFinished(one) && (one.startTime ?? gate) !== undefined);
+  const open = nested.approvals.find(
+    (one) => !isFinished(one) && (one.phase === 'Failed' || gate !== undefined),
+  );
   if (choice === 'skip' && !nested.hasSucceeded && open !== undefined)
     refuse(
       open,

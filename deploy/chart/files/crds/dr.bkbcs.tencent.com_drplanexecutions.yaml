@@ -2160,6 +2160,7 @@ spec:
                           - phase
                     approvedBy:
                       description: The approvers, if the first of them was a proposal.
+                      maxItems: 100
                       type: array
                       items:
                         type: string
