@@ -254,6 +254,18 @@ describe('a value of a response that goes to a nested run or a script [S17.12]',
       { name: 'b', type: 'Job', job: { script: { image: 'a', source: 'b', env: { A: read('token') } } } },
       'job.script.env.A',
     ],
+    [
+      {
+        name: 'b',
+        type: 'Job',
+        job: { script: { image: 'a', source: 'b', env: { DATABASE_URL: read('primary') } } },
+      },
+      'job.script.env.DATABASE_URL',
+    ],
+    [
+      { name: 'b', type: 'Exec', exec: { pod: { name: 'db' }, command: ['login', read('token')] } },
+      'exec.command',
+    ],
   ])('is a mistake if it is a secret, unless the response is shown: %j', (reader, path) => {
     expect(pathsOf(validateWorkflow(workflowOf([login(), reader])))).toEqual([`spec.actions[1].${path}`]);
     expect(pathsOf(validateWorkflow(workflowOf([login({ sensitive: false }), reader])))).toEqual([]);

@@ -1,6 +1,6 @@
 /**
- * Finds the secrets of a response that a plan passes to a nested run or a script (S17.12). They would become part of the
- * spec of that run or Job, which every viewer can read.
+ * Finds the secrets of a response that a plan passes to a nested run, a Job or a command's arguments (S17.12). Viewers
+ * could read them in the spec of that run or Job, or in what the command echoes.
  */
 import { mistake, type Problem } from '../../core/problem.js';
 import { childPath } from '../../core/schemas/fields.js';
@@ -34,6 +34,7 @@ function listSpecInputs(action: Action, path: string): SpecInput[] {
       isSecret: namesASecret(name),
     })),
     { path: `${path}.job.template`, reads: collectReferences(action.job?.template), isSecret: false },
+    { path: `${path}.exec.command`, reads: collectReferences(action.exec?.command), isSecret: false },
     ...(rollback === undefined ? [] : listSpecInputs(rollback, `${path}.rollback`)),
   ];
 }
@@ -44,7 +45,7 @@ const refuse = (path: string, source: string): Problem =>
   mistake(
     path,
     'SecretRefused',
-    `passes a secret from the response of action "${source}" to where every viewer could read it; declare it in secretOutputs for a script, and let a nested run obtain it or read it from a Secret; if viewers may see it, set http.sensitive: false on "${source}"`,
+    `passes a secret from the response of action "${source}" to where every viewer could read it; declare it in secretOutputs for a script or a command's stdin, and let a nested run obtain it or read it from a Secret; if viewers may see it, set http.sensitive: false on "${source}"`,
   );
 
 /** Checks the reads within one workflow. `path` is that of the list. */

@@ -10,4 +10,6 @@ export const REDACTED_NAME = new RegExp(
 
 /** Only the end of a name counts, so that `secretName` and `tokenUrl` are no reason to refuse a plan. */
 export const namesASecret = (name: string): boolean =>
-  /(passw(or)?d|passphrase|secret|token|jwt|credentials?|(api|private|secret|access)[-_]?key)$/i.test(name);
+  /(passw(or)?d|passphrase|secret|token|jwt|credentials?|(api|private|secret|access)[-_]?key|database[-_]?ur[il]|dsn|connection[-_]?string)$/i.test(
+    name,
+  );

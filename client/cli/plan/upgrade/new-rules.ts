@@ -129,7 +129,7 @@ export const NEW_RULES: readonly NewRule[] = [
   },
   {
     id: 'mistakes',
-    step: 'only Emergency runs start while a plan or a workflow has an unknown parameter, a misspelled placeholder, a comparison that never holds, a body without a method, a nested drill without a fence or a response\'s secret that goes to a nested run or a script; correct what "drover validate" reports',
+    step: 'only Emergency runs start while a plan or a workflow has an unknown parameter, a misspelled placeholder, a comparison that never holds, a body without a method, a nested drill without a fence or a response\'s secret that goes to a nested run, a Job or an argument; correct what "drover validate" reports',
     findAffected: (stored) =>
       [...stored.workflows, ...stored.plans].filter((one) => hasMistakes(one, stored)),
   },
