@@ -1,10 +1,9 @@
 /** What keeps a manifest from starting or undoing a failover by accident (P8.2, P29.6). Pure. */
-import { isObject, parseJson } from '../core/json.js';
+import { isObject } from '../core/json.js';
 import { primaryClusterOf } from './control.js';
 import { isRunningTest, recordedPlanOf } from './recorded-plan.js';
+import { hasLastAppliedAction } from './request-origin.js';
 import type { DRPlacementControl } from './types.js';
-
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 /** Whether a real failover to this cluster would keep a test copy, and discard what the primary wrote since. */
 export function wouldPromoteTest(control: DRPlacementControl, cluster: string): boolean {
@@ -19,12 +18,8 @@ const listOwnedFields = ({ metadata }: DRPlacementControl, manager: string | und
 
 /** Whether this field manager applies the object from a manifest that has no action, as GitOps does. */
 function declaresNoAction(control: DRPlacementControl, manager: string): boolean {
-  const { metadata } = control;
   const owned = listOwnedFields(control, manager);
-  // A client-side apply does not own a field whose value it has not changed.
-  const applied = parseJson(metadata.annotations?.[LAST_APPLIED] ?? '');
-  const isApplied = isObject(applied) && isObject(applied.spec) && Boolean(applied.spec.action);
-  return owned.includes('f:drPolicyRef') && !owned.includes('f:action') && !isApplied;
+  return owned.includes('f:drPolicyRef') && !owned.includes('f:action') && !hasLastAppliedAction(control);
 }
 
 /** A manifest that spells out `dryRun: false` would turn another client's test into a failover that nobody requested. */

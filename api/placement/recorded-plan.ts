@@ -48,7 +48,7 @@ export interface RecordedPlan {
   copy?: PeerCopy;
   /** Whether a user has accepted what that copy lacks. Absent if it lacks nothing, and in the plans of 0.4.0. */
   loss?: 'Pending' | 'Accepted' | undefined;
-  /** The moves that were begun before, as `Failover/west`, and the latest request time that was used (P9.6). */
+  /** The moves that were begun or withdrawn before, as `Failover/west`, and the latest request time that was used (P9.6). */
   used?: { moves: string[]; requestedAt?: string | undefined };
   /** In `failoverHome`: the peer was a secondary already, so its copy stays (P29.7). */
   keepsCopy?: true | undefined;

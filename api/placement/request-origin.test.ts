@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findFreshRequestTime, listAppliedFields } from './request-origin.js';
+import { findFreshRequestTime, isActionDeclared, listAppliedFields } from './request-origin.js';
 import type { DRPlacementControl } from './types.js';
 
 const owner = (manager: string, operation: string, more = {}) => ({
@@ -20,6 +20,27 @@ it.each([
   ['no manager', [], []],
 ])('lists the applied fields after %s [P9.6]', (_, managedFields, applied) => {
   expect(listAppliedFields({ metadata: { managedFields } } as DRPlacementControl)).toEqual(applied);
+});
+
+const CLUSTER = { 'f:spec': { 'f:preferredCluster': {} } };
+const BOTH = { 'f:spec': { 'f:action': {}, 'f:preferredCluster': {} } };
+
+it.each([
+  ['a server-side apply with an action', owner('flux', 'Apply', BOTH), {}, true],
+  ['a server-side apply without one', owner('flux', 'Apply', CLUSTER), { action: 'Relocate' }, false],
+  [
+    'a client-side apply with an action',
+    owner('argocd-controller', 'Update', CLUSTER),
+    { action: 'Relocate' },
+    true,
+  ],
+  ['a client-side apply without one', owner('argocd-controller', 'Update', CLUSTER), {}, false],
+])('finds whether the action is declared by %s that follows the CLI [P9.6]', (_, git, spec, isDeclared) => {
+  const metadata = {
+    managedFields: [owner('drover', 'Update'), git],
+    annotations: { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify({ spec }) },
+  };
+  expect(isActionDeclared({ metadata, spec: { action: 'Relocate' } } as never)).toBe(isDeclared);
 });
 
 it.each([

@@ -168,6 +168,8 @@ export interface PlacementState {
   heldInOutage?: number;
   /** The pending request, if it may no longer be wanted. `D/stale-request` keeps it for the next epoch. */
   stale?: StaleRequest | undefined;
+  /** The pending move, once it has had to wait. If the spec replaces it, it counts as used (P9.6). */
+  waitingMove?: Pick<StaleRequest, 'move' | 'requestedAt'>;
   /** Set from the first VolSync claim on. */
   volSync?: VolSyncMemory;
   /** The cluster from which objects were last copied to the peer, when the next copy is due, and its failure (P18.7). */

@@ -35,7 +35,11 @@ import { listStoredClaims } from '../stores/stored-claims.js';
 import { workFacts } from './work-facts.js';
 import type { UserPlacement } from '../../../api/placement/placement-rule.js';
 import { needsPeerCopies } from '../../../api/placement/recipe.js';
-import { findFreshRequestTime, listAppliedFields } from '../../../api/placement/request-origin.js';
+import {
+  findFreshRequestTime,
+  isActionDeclared,
+  listAppliedFields,
+} from '../../../api/placement/request-origin.js';
 import { parseStaleRequest } from '../../../api/placement/requests.js';
 import { findUnprotectedClaims, listDeployedClaims } from '../../../api/placement/deployed-claims.js';
 import { parseOldCopy } from '../../../api/placement/peer-copy.js';
@@ -288,6 +292,7 @@ function drpcFacts(drpc: DRPlacementControl, now: number): DrpcFacts {
       protectsClaims: primary && (primary.protectedpvcs ?? []).length > 0,
       hasNoData: declaresNoData(drpc) || undefined,
       appliedFields: listAppliedFields(drpc),
+      isActionDeclared: isActionDeclared(drpc) || undefined,
       requestedAt: findFreshRequestTime(drpc, now),
       staleRequest: parseStaleRequest(text(PLACEMENT_ANNOTATIONS.staleRequest)),
       oldCopy: parseOldCopy(text(PLACEMENT_ANNOTATIONS.oldCopy)),

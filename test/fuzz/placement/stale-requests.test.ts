@@ -12,6 +12,7 @@ import {
   runUntilStable,
   sendRequest,
   summarizePlacement,
+  type PartialPlacementSpec,
 } from './scenarios.js';
 
 async function reconcileFor(driver: PlacementDriver, times = 30) {
@@ -142,4 +143,55 @@ describe('a failover that had to wait [P9.5] [P9.7]', () => {
     await expectHeldOn(driver, 'west');
     expect(world.clusters.west.lines).toEqual(expect.arrayContaining(written));
   });
+});
+
+describe('a commit that was withdrawn before it began [P9.6]', () => {
+  async function withdrawn(cause: string, before: PartialPlacementSpec[] = []) {
+    const driver = await driverAfter(...before);
+    const { world } = driver;
+    if (cause === 'an outage') world.clusters.west.alive = false;
+    else Object.assign(world, { isLinkDown: true, intervalMs: 60_000, now: world.now + 240_000 });
+    applySpec(driver, failoverSpec('west'));
+    renewRequest(driver);
+    await reconcileFor(driver, 5);
+    world.clusters.west.alive = true;
+    if (cause === 'an outage') driver.restart();
+    await reconcileFor(driver, 5);
+    expect(driver.placement.request?.reason).toBe(cause === 'an outage' ? 'SourceRecovered' : 'CopyOld');
+    driver.setSpec(relocateSpec('east'));
+    await expectMoveTo(driver, 'east');
+    Object.assign(world, { isLinkDown: false, intervalMs: 0 });
+    return driver;
+  }
+
+  it.each([
+    ['an outage', []],
+    ['an old copy', []],
+    // The withdrawal then begins no plan.
+    ['an outage', [relocateSpec('east')]],
+    ['an old copy', [relocateSpec('east')]],
+  ])('is held when it syncs again, after %s and %j', async (cause, before) => {
+    const driver = await withdrawn(cause, before);
+    driver.restart();
+    await runUntilStable(driver);
+    applySpec(driver, failoverSpec('west'));
+    await expectHeldOn(driver, 'east');
+    expect(hasAllLines(driver.world, 'east')).toBe(true);
+    renewRequest(driver);
+    await expectMoveTo(driver, 'west');
+  });
+
+  it.each(['a patch', 'a commit of another move'])('does not hold %s', async (how) => {
+    const driver = await withdrawn('an outage');
+    if (how === 'a patch') driver.setSpec(failoverSpec('west'));
+    else applySpec(driver, relocateSpec('west'));
+    await expectMoveTo(driver, 'west');
+  });
+});
+
+it('starts the first request by a commit whose action the CLI has set before [P9.6]', async () => {
+  const driver = await driverAfter(relocateSpec('west'));
+  applySpec(driver, { preferredCluster: 'east' });
+  driver.world.facts = { ...driver.world.facts, isActionDeclared: true };
+  await expectMoveTo(driver, 'east');
 });

@@ -105,7 +105,7 @@ async function resume(placement: PlacementContext, dropped: RunningPlan): Promis
   if (settled !== undefined) state.settled = settled;
   const renumbered = {
     ...base,
-    record: { ...base.record, plan: state.plan, fence: state.fence },
+    record: { ...base.record, plan: state.plan, fence: state.fence, used: dropped.record.used },
     since: now,
   };
   delete renumbered.isBack;

@@ -52,7 +52,7 @@ function adviseOnStaleRequest(
   const drover = (verb: string, cluster: string): string =>
     `\`drover placement ${verb} ${name} ${cluster} -n ${namespace}\``;
   const loss = action === 'Failover' ? ', which loses the writes since the last sync' : '';
-  return `to stay, run ${drover('relocate', from)}, and correct any manifest; to move, run ${drover(action.toLowerCase(), to)} or set the annotation ${PLACEMENT_ANNOTATIONS.requestedAt} to the current time${loss}`;
+  return `to stay, run ${drover('relocate', from)}, and correct any manifest; to move, run ${drover(action.toLowerCase(), to)} or set the annotation ${PLACEMENT_ANNOTATIONS.requestedAt} to the current time${loss}. Patching the same spec again is no new request, even if ${from} fails`;
 }
 
 /** Whether a failover to `to` would leave the target of a relocation that does not serve the application now (P9.5). */

@@ -15,7 +15,7 @@ import type { PlacementObservation } from '../contract/observation.js';
 import { clusterAnswerOf } from '../facts.js';
 import type { PlacementIntent, PlacementState } from '../state.js';
 import { placementIntentOf } from './requests.js';
-import { findUsedRequests, isLaterRequestTime } from './used-requests.js';
+import { findLatestRecord, findUsedRequests, isLaterRequestTime } from './used-requests.js';
 
 const keyOf = ({ action, to }: PlacementIntent): string => formatMoveKey(action, to);
 
@@ -45,25 +45,55 @@ const markStale = (
     requestedAt: placement.obs?.hub.drpc?.requestedAt,
   });
 
-/** Whether an apply has changed the spec to a move that was made before, or to one that its manifest does not declare. */
+/** Whether an apply has changed the spec to a move that was made or withdrawn before, or to one that its manifest does not declare. */
 function isRepeatedByApply(
   state: PlacementState,
   obs: PlacementObservation,
   intent: PlacementIntent,
 ): boolean {
-  const { appliedFields = [], requestedAt } = obs.hub.drpc ?? {};
+  const { appliedFields = [], isActionDeclared, requestedAt } = obs.hub.drpc ?? {};
   const { settled, running, home } = state;
   // The end of a test restores an earlier move on purpose.
   if (home === undefined || running?.sequence === 'test') return false;
   const clusterField = intent.action === 'Failover' ? 'failoverCluster' : 'preferredCluster';
   if (!appliedFields.includes(settled?.action === intent.action ? clusterField : 'action')) return false;
   const used = findUsedRequests({ state, obs });
-  const isRepeated = !appliedFields.includes('action') || used.moves.includes(keyOf(intent));
+  const isDeclared = appliedFields.includes('action') || isActionDeclared === true;
+  const isRepeated = !isDeclared || used.moves.includes(keyOf(intent));
   return isRepeated && !isLaterRequestTime(requestedAt, used.requestedAt);
 }
 
 const isOverruled = ({ state, obs }: PlacementContext, { generation }: PlacementIntent): boolean =>
   obs?.hub.drpc?.isEmergency === true || state.lossAcceptedFor === generation;
+
+/**
+ * Counts a move as used if the spec has replaced it before it began, because a manifest may still contain it. Returns
+ * whether the record has changed.
+ */
+async function recordWithdrawnMove(
+  placement: PlacementContext,
+  intent: PlacementIntent | undefined,
+): Promise<boolean> {
+  const { state, effects } = placement;
+  // A new epoch knows only the stale request. One that an apply has repeated is held again without a record.
+  const waiting = state.waitingMove ?? (state.stale?.cause === 'apply' ? undefined : state.stale);
+  if (waiting === undefined || (intent !== undefined && keyOf(intent) === waiting.move)) return false;
+  delete state.waitingMove;
+  const latest = findLatestRecord(placement);
+  const { moves, requestedAt } = findUsedRequests(placement);
+  const hasNewTime = isLaterRequestTime(waiting.requestedAt, requestedAt);
+  const isRecorded = moves.includes(waiting.move) && !hasNewTime;
+  if (latest === undefined || isRecorded || !effects.isPatched('placement-holds-stale-request')) return false;
+  const used = {
+    moves: [...new Set([...moves, waiting.move])],
+    requestedAt: hasNewTime ? waiting.requestedAt : requestedAt,
+  };
+  const record = { ...latest, used };
+  if (state.running !== undefined) state.running = { ...state.running, record };
+  else if (state.last !== undefined) state.last = record;
+  await recordPlacementAnnotations(placement, { [PLACEMENT_ANNOTATIONS.plan]: JSON.stringify(record) });
+  return true;
+}
 
 /** Follows the spec and the request time. Returns whether the request needs other reads than it had. */
 export async function trackStaleRequest(
@@ -77,6 +107,7 @@ export async function trackStaleRequest(
   const { staleRequest, requestedAt } = obs.hub.drpc;
   const stale = (state.stale ??= staleRequest);
   const intent = findPendingMove(placement);
+  if (await recordWithdrawnMove(placement, intent)) return true;
   const isWanted = intent === undefined || isOverruled(placement, intent);
   if (stale !== undefined) {
     const isRenewed =
@@ -106,6 +137,8 @@ export async function ageWaitingRequest(
   const intent = findPendingMove(placement);
   if (intent === undefined || request?.generation !== intent.generation) return;
   const { stale, running, heldInOutage } = state;
+  if (stale?.cause !== 'apply')
+    state.waitingMove = { move: keyOf(intent), requestedAt: obs.hub.drpc?.requestedAt };
   if (stale !== undefined) {
     delete state.heldInOutage;
     if (request.reason === 'SourceRecovered' && !stale.isHeld)

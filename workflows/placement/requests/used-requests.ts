@@ -1,4 +1,4 @@
-/** The requests that earlier plans have used, so that a manifest cannot use one again (P9.6). Pure. */
+/** The requests that were used or withdrawn, so that a manifest cannot make one again (P9.6). Pure. */
 import { parseRecordedPlan, type RecordedPlan } from '../../../api/placement/recorded-plan.js';
 import { formatMoveKey } from '../../../api/placement/requests.js';
 import type { PlacementObservation } from '../contract/observation.js';
@@ -7,9 +7,12 @@ import type { PlacementState } from '../state.js';
 type Known = { state: PlacementState; obs?: PlacementObservation | undefined };
 type UsedRequests = NonNullable<RecordedPlan['used']>;
 
+export const findLatestRecord = ({ state, obs }: Known): RecordedPlan | undefined =>
+  state.running?.record ?? state.last ?? parseRecordedPlan(obs?.hub.drpc?.plan);
+
 /** The plans of 0.4.0 record none, so the plans that the workflow remembers count too. */
 export function findUsedRequests({ state, obs }: Known): UsedRequests {
-  const latest = state.running?.record ?? state.last ?? parseRecordedPlan(obs?.hub.drpc?.plan);
+  const latest = findLatestRecord({ state, obs });
   const { used, before } = latest ?? {};
   const moves = [...state.past, ...(latest === undefined ? [] : [latest])]
     .filter(({ dryRun, sequence }) => !dryRun && sequence !== 'revert')
