@@ -1,6 +1,7 @@
 /** Reads the state of the peer's copy from a DRPlacementControl, for prompts, preflight and reports (P29.5). Pure. */
 import { findRamenCondition, declaresNoData } from './control.js';
-import { describePeerCopy, type PeerCopy } from './peer-copy.js';
+import { listExpendableClaims } from './deployed-claims.js';
+import { describePeerCopy, isDeclaredLoss, type PeerCopy } from './peer-copy.js';
 import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
 import type { DRPlacementControl } from './types.js';
 import { targetCopyOf } from './recorded-copy.js';
@@ -33,15 +34,16 @@ export function findFailoverRisk(
   { cluster }: { cluster: string },
 ): CopyRisk | undefined {
   const plan = recordedPlanOf(control);
-  const risk =
-    plan?.sequence === 'failover' && plan.target === cluster ? toCopyRisk(targetCopyOf(plan)) : undefined;
+  const isFailover = plan?.sequence === 'failover' || plan?.loss !== undefined;
+  const risk = isFailover && plan?.target === cluster ? toCopyRisk(targetCopyOf(plan)) : undefined;
   return risk !== undefined && awaitsLossAcceptance(control) ? { ...risk, isHeld: true } : risk;
 }
 
 export function awaitsLossAcceptance(control: DRPlacementControl): boolean {
   const plan = recordedPlanOf(control);
-  const isDeclared = plan?.copy?.kind === 'NoClaims' && declaresNoData(control);
-  return plan?.loss === 'Pending' && plan.done === undefined && !isDeclared;
+  if (plan?.loss !== 'Pending' || plan.done !== undefined) return false;
+  const declared = { hasNoData: declaresNoData(control), expendableClaims: listExpendableClaims(control) };
+  return !isDeclaredLoss(plan.copy, declared);
 }
 
 /** The way out for an application whose failover has started without all its data. */

@@ -79,6 +79,12 @@ export async function listDeployedClaims(
   ].sort();
 }
 
+/** The claims that `D/no-data` lists, as `namespace/name`. */
+export const listExpendableClaims = (control: DRPlacementControl): string[] | undefined =>
+  control.metadata.annotations?.[PLACEMENT_ANNOTATIONS.noData]
+    ?.split(',')
+    .map((name) => (name.includes('/') ? name.trim() : `${vrgNamespaceOf(control)}/${name.trim()}`));
+
 /** Those of the deployed claims that a primary does not protect, and that the application has not given up. */
 export function findUnprotectedClaims(
   deployed: readonly string[],
@@ -86,14 +92,11 @@ export function findUnprotectedClaims(
   { status }: Pick<VolumeReplicationGroup, 'status'>,
 ): string[] {
   if (declaresNoData(control)) return [];
-  const declared = control.metadata.annotations?.[PLACEMENT_ANNOTATIONS.noData]?.split(',') ?? [];
   const covered = [
     ...objectsInList(status?.protectedPVCs).map(
       ({ namespace, name }) => `${namespace || vrgNamespaceOf(control)}/${name}`,
     ),
-    ...declared.map((name) =>
-      name.includes('/') ? name.trim() : `${vrgNamespaceOf(control)}/${name.trim()}`,
-    ),
+    ...(listExpendableClaims(control) ?? []),
   ];
   return deployed.filter((claim) => !covered.includes(claim));
 }

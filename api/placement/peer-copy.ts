@@ -26,7 +26,11 @@ export interface CopyEvidence {
   hasNoData?: boolean | undefined;
 }
 
-export type PeerCopy = { cluster: string } & (
+export type PeerCopy = {
+  cluster: string;
+  /** For a failover: the deployed claims that the source does not protect, although it protects others (P18.11). */
+  unprotected?: string[];
+} & (
   | { kind: 'Current'; lastSync?: string }
   | { kind: 'Old'; lastSync: string; ageMs?: number | undefined }
   | {
@@ -82,6 +86,32 @@ export function assessPeerCopy({
 export const lacksData = (copy: Pick<PeerCopy, 'kind'> | undefined): boolean =>
   copy?.kind === 'Incomplete' || copy?.kind === 'Old' || copy?.kind === 'NoClaims';
 
+/** Whether the source has claims of which this copy has nothing. */
+export const lacksWholeClaims = (copy: PeerCopy | undefined): boolean =>
+  copy?.kind === 'NoClaims' || copy?.unprotected !== undefined;
+
+/** The names must fit into the recorded plan. */
+const MAX_NAMES_LENGTH = 400;
+
+/** Adds the claims that are not replicated. Without them, even a current copy lacks data. */
+export function withUnprotectedClaims(copy: PeerCopy, claims: readonly string[]): PeerCopy {
+  let length = 0;
+  const named = claims.filter((claim) => (length += claim.length + 3) <= MAX_NAMES_LENGTH);
+  const unprotected =
+    named.length < claims.length ? [...named, `${claims.length - named.length} more`] : named;
+  return lacksData(copy)
+    ? { ...copy, unprotected }
+    : { cluster: copy.cluster, kind: 'NoClaims', unprotected };
+}
+
+/** Whether `D/no-data` gives up all that this copy lacks. */
+export const isDeclaredLoss = (
+  copy: PeerCopy | undefined,
+  { hasNoData = false, expendableClaims = [] }: { hasNoData?: boolean; expendableClaims?: readonly string[] },
+): boolean =>
+  copy?.kind === 'NoClaims' &&
+  (hasNoData || copy.unprotected?.every((claim) => expendableClaims.includes(claim)) === true);
+
 function findLastWholeSync(reported: string | undefined, origin: CopyOrigin | undefined): string | undefined {
   const since = origin === undefined ? 0 : Date.parse(origin.at ?? '');
   if (Date.parse(reported ?? '') > since) return reported;
@@ -94,6 +124,12 @@ export const withoutAge = (copy: PeerCopy): PeerCopy =>
 
 /** A sentence without a final period. */
 export function describePeerCopy(copy: PeerCopy): string {
+  if (copy.unprotected === undefined) return describeKind(copy);
+  const missing = `${copy.cluster} has no data of the deployed claims ${copy.unprotected.join(', ')}, which spec.pvcSelector does not select`;
+  return copy.kind === 'NoClaims' ? missing : `${describeKind(copy)}, and ${missing}`;
+}
+
+function describeKind(copy: PeerCopy): string {
   const subject = `the copy on ${copy.cluster}`;
   switch (copy.kind) {
     case 'Current':

@@ -1,5 +1,5 @@
 /** What a recorded plan says about the peer's copy (P29.1, P29.3). Pure. */
-import type { CopyOrigin, PeerCopy } from './peer-copy.js';
+import { lacksWholeClaims, type CopyOrigin, type PeerCopy } from './peer-copy.js';
 import type { RecordedPlan } from './recorded-plan.js';
 
 /**
@@ -34,3 +34,7 @@ export function leavesWholeCopy(plan: RecordedPlan): boolean {
   const kind = targetCopyOf(plan)?.kind;
   return kind === 'Incomplete' || (kind === 'Old' && plan.loss !== undefined);
 }
+
+/** Whether the plan's source has the only copy of a claim, and no user has given that up (P18.2). */
+export const keepsUnprotectedClaims = (plan: RecordedPlan): boolean =>
+  plan.loss === 'Pending' && lacksWholeClaims(targetCopyOf(plan));

@@ -2,7 +2,7 @@
 import type { RecordedPlan } from './recorded-plan.js';
 import type { PlacementStepName } from './steps.js';
 import { outlineOf } from './steps.js';
-import { leavesWholeCopy } from './recorded-copy.js';
+import { keepsUnprotectedClaims, leavesWholeCopy } from './recorded-copy.js';
 
 export interface PlacementPosition {
   /** The running plan and its step. */
@@ -43,6 +43,8 @@ export function describeSituation({
       where: runsOn(target),
       risk: `Its data there is incomplete, and the only whole copy is on ${peer}`,
     };
+  if (outlineOf(step).cleansOldPrimary !== undefined && keepsUnprotectedClaims(plan))
+    return { where: runsOn(target), risk: `The data of its unprotected claims is only on ${peer}` };
   if (outlineOf(step).followsPlacing) return { where: runsOn(target), risk: noReplica(peer) };
   switch (plan.sequence) {
     case 'deploy':

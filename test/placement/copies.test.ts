@@ -202,3 +202,46 @@ it(
     await app.remove();
   },
 );
+
+it(
+  'keeps an unselected claim of a silent primary, also after it is labelled [P18.11]',
+  LONG_TIMEOUT,
+  async () => {
+    const app = await new TestApplication(env, 'missed').deploy();
+    const { namespace } = app;
+    const { data } = sampleApplication(namespace) as { data: { manifests: string } };
+    const claim = JSON.parse(data.manifests.split('\n')[0]!) as { metadata: { labels: object } };
+    const { labels } = claim.metadata;
+    const deployWith = (selected: object): Promise<unknown> => {
+      const uploads = JSON.stringify({ ...claim, metadata: { name: 'uploads', labels: selected } });
+      const manifests = `${data.manifests}\n---\n${uploads}`;
+      return env.hub.patch(
+        { ...SIM_KINDS.configMap, namespace, name: 'app' },
+        { data: { manifests } },
+        { kind: 'merge' },
+      );
+    };
+    await deployWith({});
+    await app.waitForCondition('Protected', 'Error');
+    await env.east.updateSettings({ viewDead: true });
+    const { code, out, err } = await cli(app, 'failover', 'app', 'west', '--yes', '--watch');
+    expect([code, out + err]).toEqual([
+      1,
+      expect.stringContaining(`no data of the deployed claims ${namespace}/uploads`),
+    ]);
+
+    const key = { ...SIM_KINDS.claim, namespace, name: 'uploads' };
+    await deployWith(labels);
+    await poll(() => env.west.kube.get(key), Boolean);
+    await env.west.kube.patch(key, { metadata: { labels } }, { kind: 'merge' });
+    await app.until(({ status }) =>
+      status?.resourceConditions?.resourceMeta?.protectedpvcs?.includes('uploads'),
+    );
+    await env.reset();
+    expect(await app.waitForCondition('Stuck', 'NoClaimsProtected')).toContain('a label no longer brings it');
+    expect(await app.decisions()).toEqual(['west', '(east)']);
+    await cli(app, 'failover', 'app', 'west', '--accept-loss', '--yes');
+    await app.until(isDrpcIdle);
+    await app.remove();
+  },
+);

@@ -42,7 +42,7 @@ import { deletePlacement } from './retire.js';
 import type { PlacementState, RunningPlan } from './state.js';
 import { recordIdleProblem } from './upkeep/problems.js';
 import { pollAfter, slowPollAfter } from './status/waits.js';
-import { handlePlacementManualRequest } from './requests/manual-requests.js';
+import { handlePlacementManualRequest, recordAcceptedLoss } from './requests/manual-requests.js';
 import { maintainVolSync, volSyncDueAt } from './upkeep/volsync-upkeep.js';
 import { maintainPeerCopies } from './upkeep/peer-copies.js';
 import { findTrustedTarget } from './moves/short-path.js';
@@ -78,6 +78,7 @@ export async function reconcilePlacement(placement: PlacementContext): Promise<b
   else if (isHubRolledBack(placement, obs)) placement.mustAdopt = true;
   else {
     await recordLostEnd(placement, obs);
+    await recordAcceptedLoss(placement);
     if (hasUnrecordedCopyAge(placement, obs))
       await recordPlacementAnnotations(placement, {
         [PLACEMENT_ANNOTATIONS.oldCopy]: state.oldCopy === undefined ? null : JSON.stringify(state.oldCopy),
@@ -178,10 +179,18 @@ const followsSource = (state: PlacementState, plan: RunningPlan): boolean =>
   awaitedClaimsOf(state) !== undefined &&
   !outlineOf(stepNameOf(plan)).holdsTest;
 
-/** The gates before GitOps removes the application from a cluster: R1 and F9. */
-const mayDeleteClaims = ({ state: { running }, effects }: PlacementContext, isAsking: boolean): boolean =>
-  (isAsking && effects.desired().spec.action === 'Relocate') ||
-  (running?.part === 'gate' && outlineOf(stepNameOf(running)).cleansOldPrimary === 'release');
+/** The gates before GitOps removes the application from a cluster: R1, F1, a promotion, and F9. */
+function mayDeleteClaims(
+  { state: { running, handled }, effects }: PlacementContext,
+  isAsking: boolean,
+): boolean {
+  const { generation, spec } = effects.desired();
+  const mayPromote = running?.sequence === 'test' && generation > handled;
+  return (
+    ((isAsking || mayPromote) && spec.action !== undefined && spec.dryRun !== true) ||
+    (running?.part === 'gate' && outlineOf(stepNameOf(running)).cleansOldPrimary === 'release')
+  );
+}
 
 function findStoreListing(
   { state: { running }, effects }: PlacementContext,

@@ -1,5 +1,5 @@
 /** `placement.observe`: reads the hub's state of a DRPlacementControl and the VRGs on its clusters (P3). */
-import { findRamenCondition, declaresNoData } from '../../../api/placement/control.js';
+import { findRamenCondition, declaresNoData, primaryClusterOf } from '../../../api/placement/control.js';
 import { isFencedNow } from '../../../api/placement/fenced.js';
 import { schedulingIntervalMs } from '../../../api/placement/policy.js';
 import { vrgInWork } from '../../../api/placement/managed-objects.js';
@@ -41,7 +41,11 @@ import {
   listAppliedFields,
 } from '../../../api/placement/request-origin.js';
 import { parseStaleRequest } from '../../../api/placement/requests.js';
-import { findUnprotectedClaims, listDeployedClaims } from '../../../api/placement/deployed-claims.js';
+import {
+  findUnprotectedClaims,
+  listDeployedClaims,
+  listExpendableClaims,
+} from '../../../api/placement/deployed-claims.js';
 import { parseOldCopy } from '../../../api/placement/peer-copy.js';
 
 /** Also creates or recreates views, as the task requests. */
@@ -96,11 +100,18 @@ async function listUnprotectedClaims(
 ): Promise<PlacementObservation['unprotectedClaims']> {
   if (drpc === undefined) return undefined;
   const deployed = await listDeployedClaims(hub.gitOpsObjects(names.drpc.namespace), drpc);
-  return Object.fromEntries(
-    Object.entries(live).flatMap(([cluster, vrg]) =>
-      vrg?.spec.replicationState === 'primary' ? [[cluster, findUnprotectedClaims(deployed, drpc, vrg)]] : [],
-    ),
-  );
+  const claims: Record<string, string[]> = {};
+  for (const [cluster, vrg] of Object.entries(live))
+    if (vrg?.spec.replicationState === 'primary')
+      claims[cluster] = findUnprotectedClaims(deployed, drpc, vrg);
+  // A fresh read of a silent primary discards its view's last result, which status still has.
+  const primary = primaryClusterOf(drpc);
+  const protectedPVCs = drpc.status?.resourceConditions?.resourceMeta?.protectedpvcs?.map((name) => ({
+    name,
+  }));
+  if (primary !== undefined && live[primary] === undefined && protectedPVCs !== undefined)
+    claims[primary] = findUnprotectedClaims(deployed, drpc, { status: { protectedPVCs } });
+  return claims;
 }
 
 function needsStoredClaims({ listsStoredClaims }: ObserveTask, answers: readonly ClusterAnswer[]): boolean {
@@ -291,6 +302,7 @@ function drpcFacts(drpc: DRPlacementControl, now: number): DrpcFacts {
       lastGroupSyncTime: status?.lastGroupSyncTime,
       protectsClaims: primary && (primary.protectedpvcs ?? []).length > 0,
       hasNoData: declaresNoData(drpc) || undefined,
+      expendableClaims: listExpendableClaims(drpc),
       appliedFields: listAppliedFields(drpc),
       isActionDeclared: isActionDeclared(drpc) || undefined,
       requestedAt: findFreshRequestTime(drpc, now),

@@ -112,6 +112,8 @@ export interface PlacementWorld {
   intervalMs?: number;
   /** The selector matches no claim. */
   hasNoClaims?: true;
+  /** The deployed claims that the selector misses. */
+  unprotected?: string[];
   /** What the worker reads from the annotations and field managers of the object. */
   facts?: Partial<DrpcFacts>;
   /** The generation that an Emergency run has requested. */
@@ -458,6 +460,7 @@ export function observe(
   return {
     at: iso(world),
     hub: readHubFacts(world, task),
+    unprotectedClaims: task.listsDeployedClaims && listUnprotectedClaims(world),
     stored:
       task.listsStoredClaims &&
       (world.store.known
@@ -465,6 +468,18 @@ export function observe(
         : { kind: 'Unknown', message: 'no store responds' }),
     clusters: Object.fromEntries(requested.map((name) => [name, answerFor(world, name, task)])),
   };
+}
+
+function listUnprotectedClaims({
+  clusters,
+  unprotected = [],
+  facts,
+}: PlacementWorld): Record<string, string[]> {
+  const claims = unprotected.filter(
+    (claim) => !facts?.hasNoData && !facts?.expendableClaims?.includes(claim),
+  );
+  const primaries = CLUSTERS.filter((name) => clusters[name].view?.vrg?.replicationState === 'primary');
+  return Object.fromEntries(primaries.map((name) => [name, claims]));
 }
 
 function readHubFacts(

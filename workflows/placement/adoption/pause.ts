@@ -80,6 +80,7 @@ async function failoverAfterPause(placement: PlacementContext, intent: Placement
       fresh: 'both',
       awaited: expectedTokensOf(state, clusters),
       pace: 'fast',
+      listsDeployedClaims: true,
       judge: { deployed: true },
     },
     `observe ${intent.to}`,

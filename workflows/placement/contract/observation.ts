@@ -208,6 +208,8 @@ export interface DrpcFacts {
   oldCopy?: OldCopy;
   /** The application has declared that it needs no volume (P18.2). */
   hasNoData?: true;
+  /** The claims that `D/no-data` lists. */
+  expendableClaims?: string[];
   conditions: Partial<Record<'Available' | 'PeerReady', { status: string; reason: string }>>;
 }
 

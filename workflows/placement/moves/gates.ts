@@ -23,8 +23,8 @@ import {
 } from '../facts.js';
 import { checkStoredClaims, isLossAccepted } from '../claims.js';
 import { describeMissingDestinations } from '../volsync.js';
-import { leavesWholeCopy } from '../../../api/placement/recorded-copy.js';
-import { assessPeerCopy } from '../../../api/placement/peer-copy.js';
+import { keepsUnprotectedClaims, leavesWholeCopy } from '../../../api/placement/recorded-copy.js';
+import { assessPeerCopy, describePeerCopy, withoutAge } from '../../../api/placement/peer-copy.js';
 
 export const GATES = {
   identifiersKnown: {
@@ -64,7 +64,9 @@ export const GATES = {
       const isDemoted = replicationState === 'secondary' && action === 'Failover';
       if (isDemoted || isSkipped(context, 'F8') || isLossAccepted(state, plan.record.generation)) return OK;
       if (hadSyncedBeforePlan(context)) return OK;
-      const seen = `${old} is still primary, because its demotion would overwrite the only whole copy`;
+      const unprotected = plan.record.copy?.unprotected?.join(', ');
+      const claims = unprotected === undefined ? '' : `; it also has the unprotected claims ${unprotected}`;
+      const seen = `${old} is still primary, because its demotion would overwrite the only whole copy${claims}`;
       return { ok: false, reason: 'SourceStillPrimary', cluster: old, seen };
     },
   },
@@ -141,16 +143,18 @@ export const gateOf = (name: GateName): PlacementCheck => GATES[name];
 
 /**
  * A claim that the target does not protect was not restored there, and releasing the old primary would delete the only
- * copy of its volume (P18.2).
+ * copy of its volume (P18.2). A label that is added later protects only the target's new volume, so the record counts too.
  */
 function checkTargetHasClaims(context: PlacementCheckContext): PlacementCheckResult {
   const { plan, obs } = context;
-  const { target } = plan.record;
+  const { target, copy } = plan.record;
   const old = clusterForRole(plan, 'old');
-  const seen = obs.hub.decision.retained.includes(old) ? describeUnprotectedClaims(obs, target) : undefined;
-  return seen === undefined || isSkipped(context, 'F9')
-    ? OK
-    : { ok: false, reason: 'NoClaimsProtected', cluster: old, seen };
+  if (!obs.hub.decision.retained.includes(old) || isSkipped(context, 'F9')) return OK;
+  const seen =
+    copy !== undefined && keepsUnprotectedClaims(plan.record)
+      ? describePeerCopy(withoutAge(copy))
+      : describeUnprotectedClaims(obs, target);
+  return seen === undefined ? OK : { ok: false, reason: 'NoClaimsProtected', cluster: old, seen };
 }
 
 /** The plan may have begun with an old view of a source that was too busy to answer, or down. */

@@ -16,7 +16,7 @@ import type { PlacementSequenceName } from '../terms.js';
 import { goDuration } from '../status/waits.js';
 import { isFailoverSkipped } from '../requests/request-gates.js';
 import { cleanupClusterOf } from '../../../api/placement/situation.js';
-import { findCopyOrigin, isCopySkipped } from '../requests/copy-gate.js';
+import { addUnprotectedClaims, findCopyOrigin, isCopySkipped } from '../requests/copy-gate.js';
 import { describePeerCopy, type PeerCopy, lacksData } from '../../../api/placement/peer-copy.js';
 import { targetCopyOf } from '../../../api/placement/recorded-copy.js';
 import { warningEvent } from '../../../api/core/warning.js';
@@ -268,7 +268,10 @@ export function promoteOrRevertTest(
   archivePlan(placement, running, 'Completed');
   state.plan += 1;
   state.writes = 0;
-  const { home, startedAt } = running.record;
+  const { home, target, startedAt } = running.record;
+  // A promotion passes no gate, but its cleanup deletes the same claims as that of any failover.
+  const copy = intent && obs && addUnprotectedClaims(obs, { source: home, target }, undefined);
+  warnOfCopy(placement, copy);
   if (sequence === 'promote')
     queuePlacementEvent(
       placement,
@@ -285,6 +288,7 @@ export function promoteOrRevertTest(
       generation,
       sequence,
       dryRun: false,
+      ...(intent && copy && { copy, loss: findLossState(placement, intent, copy) }),
       startedAt: new Date(now).toISOString(),
       decision: obs === undefined ? running.record.decision : knownDecision({ state, obs }),
     },

@@ -38,7 +38,7 @@ import {
 import { findUnrestoredClaims, noteProvenRestore } from '../claims.js';
 import { findHeldRevert } from '../requests/revert-gate.js';
 import { listClaims } from '../volsync.js';
-import { restartsSyncingCopy } from '../../../api/placement/recorded-copy.js';
+import { keepsUnprotectedClaims, restartsSyncingCopy } from '../../../api/placement/recorded-copy.js';
 import { warningEvent, type WarningCode } from '../../../api/core/warning.js';
 
 const USUAL_PROMOTION_MS = 15_000;
@@ -310,10 +310,15 @@ const DEMOTED_SOURCE_ADVICE =
   'a relocation has already demoted {home}, so a failover back cannot start; save the data from its storage system first, and then repeat the failover to {target} with --accept-loss, which overwrites {home}';
 
 function findSpecialAdvice(
-  { state }: PlacementContext,
-  { record }: RunningPlan,
+  { state, name: { name, namespace } }: PlacementContext,
+  plan: RunningPlan,
   reason: string,
 ): string | undefined {
+  const { record } = plan;
+  const back = `\`drover placement failover ${name} {home} --accept-loss -n ${namespace}\` returns to {home}, and loses what was written on {target}`;
+  const skip = `\`drover placement resolve ${name} ${record.plan}/${stepNameOf(plan)}/skip -n ${namespace}\``;
+  if (reason === 'NoClaimsProtected' && keepsUnprotectedClaims(record))
+    return `copy the data of these claims from {home}, because a label no longer brings it to {target}. Then ${skip} deletes them on {home}. Or ${back}`;
   if (reason === 'FinalSyncPending' && record.volSync === true) return VOLSYNC_FINAL_SYNC_ADVICE;
   const isDemoted = state.written[record.home]?.replicationState === 'secondary';
   return reason === 'SourceStillPrimary' && isDemoted ? DEMOTED_SOURCE_ADVICE : undefined;

@@ -1,11 +1,17 @@
 /** The part of F1 and R1 that asks whether the target's copy is usable (P29.2). Pure. */
-import { assessPeerCopy, describePeerCopy, withoutAge, lacksData } from '../../../api/placement/peer-copy.js';
+import {
+  assessPeerCopy,
+  describePeerCopy,
+  withoutAge,
+  withUnprotectedClaims,
+  lacksData,
+} from '../../../api/placement/peer-copy.js';
 import type { CopyEvidence, CopyOrigin, PeerCopy } from '../../../api/placement/peer-copy.js';
 import { parseRecordedPlan } from '../../../api/placement/recorded-plan.js';
 import { lastVrgOf, type PlacementObservation } from '../contract/observation.js';
 import { clusterAnswerOf, hasFinalSyncFlag, isVrgPrimary, isVrgReady, otherClusterOf } from '../facts.js';
 import type { PlacementIntent, PlacementState } from '../state.js';
-import { decidedOn } from '../moves/plan.js';
+import { clustersWithWorkload, decidedOn } from '../moves/plan.js';
 import { copyOriginOf } from '../../../api/placement/recorded-copy.js';
 import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
 import type { PlacementContext } from '../context-types.js';
@@ -90,17 +96,15 @@ function assessPrimaryTarget(context: PlacementRequestContext, source: string, c
   const record = running?.record ?? (last?.done === 'Abandoned' ? last : undefined);
   const hasLeft = (record?.target ?? home) === source && context.obs.hub.decision.current === source;
   const left = record?.copy;
-  // After a failover to an old copy, each cluster has writes that the other lacks.
-  if (
-    left?.kind === 'Incomplete'
-      ? left.hasDiverged
-      : left?.kind === 'Old' && record?.loss === 'Pending' && hasLeft
-  )
+  const { report, intervalMs } = collectEvidence(context, source, cluster);
+  // After a failover to an old copy, or to only some of the claims, each cluster has writes that the other lacks.
+  const isPartial = left?.kind === 'Old' || (left?.unprotected !== undefined && intervalMs !== undefined);
+  if (left?.kind === 'Incomplete' ? left.hasDiverged : isPartial && record?.loss === 'Pending' && hasLeft)
     return { cluster, kind: 'Incomplete', cause: 'failover', hasDiverged: true };
   // Either the target started from an incomplete copy, or this is the way back from one.
   if (left?.kind === 'Incomplete') return left;
-  const { report, intervalMs } = collectEvidence(context, source, cluster);
-  return hasLeft && intervalMs !== undefined && report?.hasClaims !== false && left?.kind !== 'NoClaims'
+  const hasClaims = report?.hasClaims !== false && (left?.kind !== 'NoClaims' || isPartial);
+  return hasLeft && intervalMs !== undefined && hasClaims
     ? { cluster, kind: 'Incomplete', cause: 'failover' }
     : (left ?? { cluster, kind: 'Current' });
 }
@@ -174,6 +178,20 @@ function findFailoverCopy(
     : copy;
 }
 
+/** Adds the deployed claims that the source does not protect, and that the target would create empty (P18.11). */
+export function addUnprotectedClaims(
+  obs: PlacementObservation,
+  { source, target }: { source: string; target: string },
+  copy: PeerCopy | undefined,
+): PeerCopy | undefined {
+  const claims = obs.unprotectedClaims?.[source] ?? [];
+  const vrg = lastVrgOf(clusterAnswerOf(obs, source));
+  // A source that is being promoted or relocated may not list its claims.
+  const isSettled = (vrg === undefined || vrg.state === 'Primary') && !hasFinalSyncFlag(obs, source);
+  if (claims.length === 0 || !isSettled || findReport(obs, source)?.hasClaims === false) return copy;
+  return withUnprotectedClaims(copy ?? { cluster: target, kind: 'Current' }, claims);
+}
+
 /** F1: a source that still has all the data is worth more than a copy that lacks some. */
 export function checkFailoverCopy(
   context: PlacementRequestContext,
@@ -182,7 +200,10 @@ export function checkFailoverCopy(
 ): RequestGateResult {
   const { state, obs } = context;
   const { generation, to } = intent;
-  const copy = findFailoverCopy(context, source, intent);
+  const found = findFailoverCopy(context, source, intent);
+  // A cluster that still runs the application has its own volumes for the unprotected claims.
+  const hasVolumes = clustersWithWorkload(context).includes(to);
+  const copy = hasVolumes ? found : addUnprotectedClaims(obs, { source, target: to }, found);
   const isAtStake =
     copy?.cluster === to &&
     lacksData(copy) &&
@@ -195,7 +216,9 @@ export function checkFailoverCopy(
   const isLeaving = isLeavingWholeCopy(context, source);
   const isServing =
     obs.hub.decision.current === source && !hasFinalSyncFlag(obs, source) && isVrgPrimary(answer);
-  const mayWait = obs.hub.drpc?.isEmergency !== true && (isServing || isLeaving);
+  // Metro: a fenced source may respond, but the application is down.
+  const isFenced = copy.kind === 'NoClaims' && obs.hub.clusters[source]?.drCluster?.fenced === true;
+  const mayWait = obs.hub.drpc?.isEmergency !== true && !isFenced && (isServing || isLeaving);
   const wait = {
     ok: false,
     reason:

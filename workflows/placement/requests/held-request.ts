@@ -32,9 +32,11 @@ export function noteHeldCopy(state: PlacementState, generation: number, { copy }
 function adviseOnCopy(
   { state, name: { name, namespace } }: PlacementContext,
   source: string,
-  { cluster: to, kind }: PeerCopy,
+  { cluster: to, kind, unprotected }: PeerCopy,
 ): string {
   const accept = `\`drover placement failover ${name} ${to} --accept-loss -n ${namespace}\``;
+  if (kind === 'NoClaims' && unprotected !== undefined)
+    return `label these claims on ${source} to match spec.pvcSelector or, if the application may lose them, list them in the annotation ${PLACEMENT_ANNOTATIONS.noData}. ${accept} starts it without their data`;
   if (kind === 'NoClaims')
     return `label the claims on ${source} to match spec.pvcSelector or, if the application has no data, run \`kubectl annotate drpc ${name} ${PLACEMENT_ANNOTATIONS.noData}=true -n ${namespace}\`. ${accept} starts it without its data`;
   const lossless =

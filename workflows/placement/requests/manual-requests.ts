@@ -1,5 +1,6 @@
 /** Handles manual requests to a placement: retry, skip, abandon and accepted losses (P11.3, P12.3, P27.4). */
 import { outlineOf, REQUEST_GATES } from '../../../api/placement/steps.js';
+import { isDeclaredLoss } from '../../../api/placement/peer-copy.js';
 import type { PlacementResolveRequest } from '../contract.js';
 import { clearWait, recordPlacementAnnotations, queuePlacementEvent } from '../context.js';
 import type { PlacementContext } from '../context-types.js';
@@ -44,12 +45,13 @@ export async function handlePlacementManualRequest(
 }
 
 /** Commands and plan actions read the acceptance from the recorded plan (P29.5). */
-async function recordAcceptedLoss(placement: PlacementContext): Promise<void> {
-  const { state } = placement;
+export async function recordAcceptedLoss(placement: PlacementContext): Promise<void> {
+  const { state, obs } = placement;
   const { running } = state;
   if (running?.record.loss !== 'Pending') return;
   const isSkipped = running.skipped.some((step) => outlineOf(step).cleansOldPrimary !== undefined);
-  if (!isSkipped && state.lossAcceptedFor !== running.record.generation) return;
+  const isDeclared = isDeclaredLoss(running.record.copy, obs?.hub.drpc ?? {});
+  if (!isSkipped && !isDeclared && state.lossAcceptedFor !== running.record.generation) return;
   const record = { ...running.record, loss: 'Accepted' as const };
   state.running = { ...running, record };
   await recordPlacementAnnotations(placement, { [RECORDED_ANNOTATIONS.plan]: JSON.stringify(record) });
