@@ -139,7 +139,9 @@ function describeKind(copy: PeerCopy): string {
       return `${subject} is ${age} old: the last sync was at ${copy.lastSync}`;
     }
     case 'Incomplete':
-      return `${subject} is incomplete: no sync has completed since the ${copy.cause}`;
+      return copy.hasDiverged
+        ? `${subject} and the one on its peer each have writes that the other lacks`
+        : `${subject} is incomplete: no sync has completed since the ${copy.cause}`;
     case 'NoClaims':
       return `${copy.cluster} has none of the application's data, because spec.pvcSelector selects no claim`;
     case 'Unknown':

@@ -38,3 +38,7 @@ export function leavesWholeCopy(plan: RecordedPlan): boolean {
 /** Whether the plan's source has the only copy of a claim, and no user has given that up (P18.2). */
 export const keepsUnprotectedClaims = (plan: RecordedPlan): boolean =>
   plan.loss === 'Pending' && lacksWholeClaims(targetCopyOf(plan));
+
+/** Whether the plan is a failback after which neither cluster has all writes (P29.3). */
+export const hasDiverged = ({ copy }: RecordedPlan): boolean =>
+  copy?.kind === 'Incomplete' && copy.hasDiverged === true;

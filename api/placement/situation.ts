@@ -2,7 +2,7 @@
 import type { RecordedPlan } from './recorded-plan.js';
 import type { PlacementStepName } from './steps.js';
 import { outlineOf } from './steps.js';
-import { keepsUnprotectedClaims, leavesWholeCopy } from './recorded-copy.js';
+import { hasDiverged, keepsUnprotectedClaims, leavesWholeCopy } from './recorded-copy.js';
 
 export interface PlacementPosition {
   /** The running plan and its step. */
@@ -41,7 +41,9 @@ export function describeSituation({
   if (outlineOf(step).cleansOldPrimary === 'demote' && leavesWholeCopy(plan))
     return {
       where: runsOn(target),
-      risk: `Its data there is incomplete, and the only whole copy is on ${peer}`,
+      risk: hasDiverged(plan)
+        ? `${target} and ${peer} each have writes that the other lacks`
+        : `Its data there is incomplete, and the only whole copy is on ${peer}`,
     };
   if (outlineOf(step).cleansOldPrimary !== undefined && keepsUnprotectedClaims(plan))
     return { where: runsOn(target), risk: `The data of its unprotected claims is only on ${peer}` };

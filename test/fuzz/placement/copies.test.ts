@@ -402,6 +402,16 @@ describe('an old copy [P29.2]', () => {
     },
   );
 
+  it('ends on the way back that it advises [P29.3]', async () => {
+    const { driver, world, written } = await failedOverToOldCopy();
+    expect(driver.placement.state.stuck?.explanation).toContain('failover app east --accept-loss');
+    driver.setSpec(failoverSpec('east'));
+    sendRequest(driver, { verb: 'acceptLoss', generation: world.generation });
+    await runUntilStable(driver);
+    expect(summarizePlacement(world)).toEqual(healthyOn('east'));
+    expect(world.clusters.east.lines).toEqual(expect.arrayContaining(written));
+  });
+
   it('keeps both clusters however often that failover is reversed [P29.3]', async () => {
     const { driver, world, written } = await failedOverToOldCopy();
     const writtenOnWest = [...world.clusters.west.lines];
@@ -409,6 +419,9 @@ describe('an old copy [P29.2]', () => {
       driver.setSpec(failoverSpec(to));
       await reconcileFor(driver);
       expect([stuckOf(driver), world.decision.current]).toEqual(['F8 SourceStillPrimary', to]);
+      const { explanation } = driver.placement.state.stuck ?? {};
+      expect(explanation).toContain('each have writes that the other lacks');
+      expect(explanation).not.toContain('whole copy');
     }
     expect(world.clusters.east.lines).toEqual(expect.arrayContaining(written));
     expect(world.clusters.west.lines).toEqual(expect.arrayContaining(writtenOnWest));

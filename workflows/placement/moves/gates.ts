@@ -23,7 +23,11 @@ import {
 } from '../facts.js';
 import { checkStoredClaims, isLossAccepted } from '../claims.js';
 import { describeMissingDestinations } from '../volsync.js';
-import { keepsUnprotectedClaims, leavesWholeCopy } from '../../../api/placement/recorded-copy.js';
+import {
+  hasDiverged,
+  keepsUnprotectedClaims,
+  leavesWholeCopy,
+} from '../../../api/placement/recorded-copy.js';
 import { assessPeerCopy, describePeerCopy, withoutAge } from '../../../api/placement/peer-copy.js';
 
 export const GATES = {
@@ -66,7 +70,8 @@ export const GATES = {
       if (hadSyncedBeforePlan(context)) return OK;
       const unprotected = plan.record.copy?.unprotected?.join(', ');
       const claims = unprotected === undefined ? '' : `; it also has the unprotected claims ${unprotected}`;
-      const seen = `${old} is still primary, because its demotion would overwrite the only whole copy${claims}`;
+      const atStake = hasDiverged(plan.record) ? 'writes that only it has' : 'the only whole copy';
+      const seen = `${old} is still primary, because its demotion would overwrite ${atStake}${claims}`;
       return { ok: false, reason: 'SourceStillPrimary', cluster: old, seen };
     },
   },

@@ -38,7 +38,11 @@ import {
 import { findUnrestoredClaims, noteProvenRestore } from '../claims.js';
 import { findHeldRevert } from '../requests/revert-gate.js';
 import { listClaims } from '../volsync.js';
-import { keepsUnprotectedClaims, restartsSyncingCopy } from '../../../api/placement/recorded-copy.js';
+import {
+  hasDiverged,
+  keepsUnprotectedClaims,
+  restartsSyncingCopy,
+} from '../../../api/placement/recorded-copy.js';
 import { warningEvent, type WarningCode } from '../../../api/core/warning.js';
 
 const USUAL_PROMOTION_MS = 15_000;
@@ -321,7 +325,12 @@ function findSpecialAdvice(
     return `copy the data of these claims from {home}, because a label no longer brings it to {target}. Then ${skip} deletes them on {home}. Or ${back}`;
   if (reason === 'FinalSyncPending' && record.volSync === true) return VOLSYNC_FINAL_SYNC_ADVICE;
   const isDemoted = state.written[record.home]?.replicationState === 'secondary';
-  return reason === 'SourceStillPrimary' && isDemoted ? DEMOTED_SOURCE_ADVICE : undefined;
+  if (reason !== 'SourceStillPrimary') return undefined;
+  if (isDemoted) return DEMOTED_SOURCE_ADVICE;
+  // The way back from such a copy is held too, unless it accepts the loss (P29.3).
+  return record.copy?.kind === 'Old' || hasDiverged(record)
+    ? `save what you need from the cluster that you give up. Then ${back}; or ${skip} stays on {target}, and overwrites {home}`
+    : undefined;
 }
 
 /** A claim that was added after the last sync has no volume on the target, which then never becomes Ready (P27.6). */
