@@ -21,6 +21,16 @@ export type AdmissionContext<K extends Kind = Kind> = Pick<
   'name' | 'spec' | 'signal' | 'get' | 'list'
 >;
 
+/** The context of `validateDelete`. */
+export type DeletionContext<K extends Kind = Kind> = AdmissionContext<K> & {
+  object: ObjectOf<K>;
+  /**
+   * What the webhook is asked to admit: the deletion of the object, of the object in the foreground, or of its namespace.
+   * The last two delete its children without waiting for the deletion flow. Undefined outside the webhook.
+   */
+  request?: 'object' | 'foreground' | 'namespace';
+};
+
 /** Watches objects that are not children but whose changes trigger a reconcile. */
 export interface Watch<K extends Kind> {
   type: ResourceType;
@@ -101,7 +111,7 @@ export interface ResourceOptions<K extends Kind, Facts> {
      * Returns the reasons why the object must not be deleted now. Without a webhook, a finalizer keeps the object, and
      * its deletion flow waits. `isAbandoned` is true for the object if a rescue asks to delete it without that flow.
      */
-    validateDelete?: (c: AdmissionContext<K> & { object: ObjectOf<K> }) => Awaitable<Violation[]>;
+    validateDelete?: (c: DeletionContext<K>) => Awaitable<Violation[]>;
     /** Like `warn`, for a deletion that is allowed. */
     warnDelete?: (c: AdmissionContext<K> & { object: ObjectOf<K> }) => Awaitable<Violation[]>;
     /** The kinds that these functions read, other than the operator's own. The bridge gets permission to read them. */

@@ -44,7 +44,7 @@ async function listRefusals(definition: Definition, reader: Reader, signal: Abor
   const refusals = objects.map(async (object) =>
     isProtected(kind, object)
       ? [describeProtection(kind, object)]
-      : runDeletionCheck(definition, object, { ...reader, signal }),
+      : runDeletionCheck(definition, object, { ...reader, signal, request: 'namespace' }),
   );
   return (await Promise.all(refusals)).flat();
 }

@@ -1,7 +1,7 @@
 /** Keeps a finalizer on a protected object, in case the admission webhook is unavailable to reject its deletion (F6.2). */
 import { isAbandoned, isProtected } from '../../api/task-flow/annotations.js';
 import { isTerminating } from '../../api/task-flow/context.js';
-import type { AdmissionContext, Definition } from '../../api/task-flow/definition.js';
+import type { Definition, DeletionContext } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
 import { parseFlowSpec } from '../../api/task-flow/read-spec.js';
@@ -15,7 +15,7 @@ const RECHECK_MS = 5000;
 export async function runDeletionCheck(
   definition: Definition,
   object: FlowObject,
-  reader: Pick<AdmissionContext, 'get' | 'list' | 'signal'>,
+  reader: Pick<DeletionContext, 'get' | 'list' | 'signal' | 'request'>,
 ): Promise<string[]> {
   const validate = definition.admission?.validateDelete;
   if (validate === undefined) return [];

@@ -179,7 +179,7 @@ function keepAnnotations(
 
 async function reviewFlowObject(
   definition: Definition,
-  { object, oldObject, namespace }: ReviewRequest,
+  { object, oldObject, namespace, isForeground }: ReviewRequest,
   createReader: ReaderFactory,
 ): Promise<ReviewResponse> {
   const { kind } = definition;
@@ -187,7 +187,7 @@ async function reviewFlowObject(
     if (oldObject === undefined) return allowedResponse();
     return isProtected(kind, oldObject)
       ? forbiddenResponse({ reason: 'Protected', message: describeProtection(kind, oldObject) })
-      : reviewDeletion(definition, { object: oldObject, namespace }, createReader);
+      : reviewDeletion(definition, { object: oldObject, namespace, isForeground }, createReader);
   }
   const response =
     oldObject === undefined

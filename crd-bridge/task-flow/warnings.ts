@@ -21,6 +21,7 @@ export type ReaderFactory = (
 interface Subject {
   object: ReviewedObject;
   namespace: string;
+  isForeground?: boolean;
 }
 
 type Check = (c: AdmissionContext & { object: FlowObject }) => Awaitable<Violation[]>;
@@ -45,7 +46,7 @@ export const collectWarnings = (
     ],
   );
 
-/** A check that fails allows the request, because the worker repeats it. */
+/** A check that fails allows the request, because the worker repeats it. In the foreground, that would be too late. */
 export async function reviewDeletion(
   definition: Definition,
   subject: Subject,
@@ -53,14 +54,19 @@ export async function reviewDeletion(
 ): Promise<ReviewResponse> {
   const { validateDelete, warnDelete = () => [] } = definition.admission ?? {};
   const warnings = collectWarnings(definition, subject, createReader, warnDelete);
+  const request = subject.isForeground === true ? 'foreground' : 'object';
+  const check: Check | undefined = validateDelete && ((c) => validateDelete({ ...c, request }));
   try {
-    const refusals = (await runCheck(definition, subject, createReader, validateDelete)).map(
-      violationToProblem,
-    );
+    const refusals = (await runCheck(definition, subject, createReader, check)).map(violationToProblem);
     return refusals[0] === undefined
       ? allowedResponse(await warnings)
       : forbiddenResponse({ reason: refusals[0].reason, message: describeProblems(refusals) });
   } catch (error) {
+    if (request === 'foreground')
+      return forbiddenResponse({
+        reason: 'NotChecked',
+        message: `the operator could not check this foreground deletion: ${errorMessage(error)}; try again, or use --cascade=background`,
+      });
     return allowedResponse([
       asWarning(
         'DeletionNotChecked',

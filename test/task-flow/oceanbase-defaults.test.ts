@@ -4,7 +4,12 @@ import { describe, test } from 'vitest';
 import { LABELS } from '../../api/core/group.js';
 import { PodDisruptionBudget } from '../../components/task-flow/oceanbase/cluster/disruption-budget.js';
 import { OBTenantBackupPolicy } from '../../components/task-flow/oceanbase/kinds/backup.js';
-import { OBCluster, OBParameter, OBServer } from '../../components/task-flow/oceanbase/kinds/cluster.js';
+import {
+  OBCluster,
+  OBParameter,
+  OBServer,
+  OBZone,
+} from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { oceanbaseOperator } from '../../local/operator.js';
@@ -29,6 +34,8 @@ import {
 } from './support/environment.js';
 import { acceptsLogin, acceptsWrite, listTenantNames, readTenantColumn, runSql } from './support/sql.js';
 
+const FOREGROUND = { propagationPolicy: 'Foreground' } as const;
+
 const environment = useOperatorTestEnvironment(oceanbase, await oceanbaseOperator(SHORT_WAITS));
 
 async function openSites(clusters = ['east', 'west'], labels = {}) {
@@ -50,12 +57,14 @@ const namespaceKey = ({ namespace }: OperatorTestNamespace) => ({
   name: namespace,
 });
 /** The webhook fails open, so a busy machine may need a second try. */
-const refusalOf = (space: OperatorTestNamespace, kind?: Kind, name = '') =>
+const refusalOf = (space: OperatorTestNamespace, kind?: Kind, name = '', options = {}) =>
   eventually(`the refusal to delete ${name || 'the namespace'}`, () =>
-    environment.kube.delete(kind ? space.key(kind, name) : namespaceKey(space), { dryRun: true }).then(
-      () => undefined,
-      ({ message }: Error) => (message.includes('try again') ? undefined : message),
-    ),
+    environment.kube
+      .delete(kind ? space.key(kind, name) : namespaceKey(space), { dryRun: true, ...options })
+      .then(
+        () => undefined,
+        ({ message }: Error) => (message.includes('try again') ? undefined : message),
+      ),
   );
 
 describe.concurrent('default settings', LONG_TIMEOUT, () => {
@@ -123,6 +132,23 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     expect(await listTenantNames(space, 'west')).toEqual(['ts']);
     await space.annotate(OBCluster, 'east', 'ignore-deletion', 'false');
     await Promise.all([space.gone(OBCluster, 'east'), space.gone(OBTenant, 'tp')]);
+  });
+
+  test('[F7.6] a foreground deletion takes no claims of a primary, and ends a cluster that has consent', async ({
+    expect,
+  }) => {
+    const space = await openSites(['db']);
+    await addTenant(space, 'shop', tenantSpec('shop', 'db'));
+    for (const kind of [OBServer, OBZone] as Kind[]) {
+      const name = (await space.list(kind))[0]?.metadata.name;
+      expect(await refusalOf(space, kind, name, FOREGROUND)).toContain('--cascade=background');
+    }
+    await space.annotate(OBCluster, 'db', 'ignore-deletion', 'false');
+    await environment.kube.delete(space.key(OBCluster, 'db'), FOREGROUND);
+    await eventually(
+      'the end of the claims',
+      async () => (await space.list(PersistentVolumeClaim)).length === 0,
+    );
   });
 
   test('[F7.30] a deleted tenant stays in the recycle bin, also while its name is used again', async ({

@@ -34,7 +34,12 @@ export {
 } from '../../../api/task-flow/built-in.js';
 
 export type { Attempt, ReadContext, Manifest, Peer, Ref, Step } from '../../../api/task-flow/context.js';
-export type { AdmissionContext, Definition, Violation } from '../../../api/task-flow/definition.js';
+export type {
+  AdmissionContext,
+  Definition,
+  DeletionContext,
+  Violation,
+} from '../../../api/task-flow/definition.js';
 export type { EditRule, EditRules } from '../../../api/task-flow/edit-rules.js';
 export type { Flow, Task, Wait } from '../../../api/task-flow/flow.js';
 export type {

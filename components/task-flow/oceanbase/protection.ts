@@ -1,12 +1,12 @@
 /** A primary's data is deleted only with consent. It lies in the volumes of the tenant's cluster (F7.6). */
 import { describeDeletionConsent, getLockHolder, isAbandoned, isTerminating } from 'drover/operator';
-import type { AdmissionContext, ObjectOf, Resource, Violation } from 'drover/operator';
-import { OBCluster } from './kinds/cluster.js';
+import type { DeletionContext, Kind, ObjectOf, Resource, Violation } from 'drover/operator';
+import { OBCluster, OBServer, OBZone } from './kinds/cluster.js';
 import { OBTenant } from './kinds/tenant.js';
 import { clusterNameOf, getOceanbaseAnnotation } from './relations.js';
 import { hasHadRow } from './tenant/lookup.js';
 
-type Reader = Pick<AdmissionContext, 'get' | 'list'>;
+type Reader = Pick<DeletionContext, 'get' | 'list' | 'request'>;
 type Tenant = ObjectOf<typeof OBTenant>;
 
 const isProtected = (object: Resource): boolean =>
@@ -30,29 +30,74 @@ export const describeTenantLoss = (tenant: Tenant, what: string): string =>
   `OBTenant "${tenant.metadata.name}" is ${what}; to delete the data of tenant ${tenant.spec.tenantName}, ${describeDeletionConsent(OBTenant, tenant)}`;
 
 /** The consent of a cluster covers its primaries, but no tenant that is protected itself. */
-export async function refuseLossOfTenants(
+async function listTenantsAtStake(
   c: Reader,
   name: string,
   cluster: Resource | undefined,
-): Promise<Violation[]> {
+): Promise<{ tenant: Tenant; what: string }[]> {
   const tenants = (await c.list(OBTenant)).filter(({ spec }) => spec.obcluster === name);
   return tenants.flatMap((tenant) => {
-    if (isProtected(tenant))
-      return refuse(
-        `OBCluster "${name}" holds the data of the protected OBTenant "${tenant.metadata.name}"; to delete both, ${describeDeletionConsent(OBTenant, tenant)}`,
-      );
+    if (isProtected(tenant)) return [{ tenant, what: 'protected' }];
     // A cluster that is gone has passed this check, and has taken its consent with it.
     if (cluster === undefined || allowsDeletion(cluster) || allowsDeletion(tenant)) return [];
     const what = describeOwnData(tenant);
-    return what === undefined ? [] : refuse(describeTenantLoss(tenant, what));
+    return what === undefined ? [] : [{ tenant, what }];
   });
 }
 
-/** A zone or server that follows its cluster is deleted without moving any data off it. */
-export async function validateChildDelete(c: Reader & { object: Resource }): Promise<Violation[]> {
-  const name = clusterNameOf(c.object);
+export const refuseLossOfTenants = async (
+  c: Reader,
+  name: string,
+  cluster: Resource | undefined,
+): Promise<Violation[]> =>
+  (await listTenantsAtStake(c, name, cluster)).flatMap(({ tenant, what }) =>
+    refuse(
+      isProtected(tenant)
+        ? `OBCluster "${name}" holds the data of the protected OBTenant "${tenant.metadata.name}"; to delete both, ${describeDeletionConsent(OBTenant, tenant)}`
+        : describeTenantLoss(tenant, what),
+    ),
+  );
+
+/** Returns why a cluster may not be deleted, if it may not. */
+async function describeClusterStake(c: Reader, cluster: Resource): Promise<string | undefined> {
+  const { name } = cluster.metadata;
+  const [first] = await listTenantsAtStake(c, name, cluster);
+  if (first !== undefined) return `OBTenant "${first.tenant.metadata.name}" is ${first.what}`;
+  return isProtected(cluster) ? `OBCluster "${name}" is protected` : undefined;
+}
+
+/**
+ * The deletion flow of a zone or server moves the data off it. That flow is skipped if the cluster is deleted, and comes
+ * too late in the foreground, so both cases are checked like the deletion of the cluster. Replicas on other servers do
+ * not count: their deletions can be admitted at the same moment.
+ */
+async function validateChildDelete(c: Reader & { object: Resource }, kind: Kind): Promise<Violation[]> {
+  const { object } = c;
+  const name = clusterNameOf(object);
   const cluster = await c.get(OBCluster, name);
-  return cluster === undefined || isTerminating(cluster) ? refuseLossOfTenants(c, name, cluster) : [];
+  if (
+    cluster === undefined ||
+    (isTerminating(cluster) && !(c.request === 'foreground' && isProtected(cluster)))
+  )
+    return refuseLossOfTenants(c, name, cluster);
+  if (c.request !== 'foreground' || allowsDeletion(object)) return [];
+  const stake = await describeClusterStake(c, cluster);
+  return stake === undefined
+    ? []
+    : refuse(
+        `${kind.kind} "${object.metadata.name}" would lose its volumes before their data is moved, because the deletion is in the foreground, and ${stake}; delete it with --cascade=background. To give up those volumes, ${describeDeletionConsent(kind, object)}`,
+      );
+}
+
+export const validateZoneDelete = (c: DeletionContext<typeof OBZone>): Promise<Violation[]> =>
+  validateChildDelete(c, OBZone);
+
+export async function validateServerDelete(c: DeletionContext<typeof OBServer>): Promise<Violation[]> {
+  // The garbage collector passes the foreground deletion of a zone on to its servers.
+  const zoneName = c.request === 'foreground' ? c.object.metadata.labels?.['ref-obzone'] : undefined;
+  const zone = zoneName === undefined ? undefined : await c.get(OBZone, zoneName);
+  const hasConsent = zone !== undefined && isTerminating(zone) && allowsDeletion(zone);
+  return validateChildDelete(hasConsent ? { ...c, request: 'object' } : c, OBServer);
 }
 
 export async function validateTenantDelete(c: Reader & { object: Tenant }): Promise<Violation[]> {

@@ -37,6 +37,8 @@ export interface ReviewRequest {
   /** The client's own claim, so it may decide only about warnings. */
   fieldManager?: string;
   isDryRun?: true;
+  /** A deletion that has the garbage collector delete the object's children first. */
+  isForeground?: true;
   object?: ReviewedObject;
   oldObject?: ReviewedObject;
 }
@@ -110,6 +112,7 @@ export function parseAdmissionReview(value: unknown): ReviewRequest | string {
     namespace: typeof namespace === 'string' ? namespace : '',
     ...(isObject(options) &&
       typeof options.fieldManager === 'string' && { fieldManager: options.fieldManager }),
+    ...(isObject(options) && options.propagationPolicy === 'Foreground' && { isForeground: true as const }),
     ...(dryRun === true && { isDryRun: true as const }),
     ...(typeof readObjects.object === 'object' && { object: readObjects.object }),
     ...(typeof readObjects.oldObject === 'object' && { oldObject: readObjects.oldObject }),

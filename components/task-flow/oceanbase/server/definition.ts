@@ -13,7 +13,7 @@ import { clusterNameOf, FINALIZERS, isBeforeBootstrap, MAX_RETRY, ownClusterWatc
 import { OBServer } from '../kinds/cluster.js';
 import { observeNetworkPlugin, pinnedAddressOf } from './pinned-address.js';
 import * as t from './tasks.js';
-import { isClusterGone, validateChildDelete } from '../protection.js';
+import { isClusterGone, validateServerDelete } from '../protection.js';
 import { SERVER_EDITS } from '../cluster/edits.js';
 
 const { flow } = builders(OBServer);
@@ -37,7 +37,7 @@ export const server = defineResource(OBServer, {
   lane: clusterNameOf,
   maxRetry: MAX_RETRY,
   edits: SERVER_EDITS,
-  admission: { validateDelete: validateChildDelete },
+  admission: { validateDelete: validateServerDelete },
   async observe(c) {
     const { pod, address, service, isDetached } = await t.locateServer(c);
     const afterLoss = await t.statusAfterPodLoss(c);

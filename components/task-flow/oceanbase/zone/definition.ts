@@ -11,7 +11,7 @@ import {
 import { OBServer, OBZone } from '../kinds/cluster.js';
 import { isOutdated, planScaleUp, planReplacement, planScaleDown } from './plans.js';
 import * as t from './tasks.js';
-import { isClusterGone, validateChildDelete } from '../protection.js';
+import { isClusterGone, validateZoneDelete } from '../protection.js';
 import { ZONE_EDITS } from '../cluster/edits.js';
 
 const { flow } = builders(OBZone);
@@ -26,7 +26,7 @@ export const zone = defineResource(OBZone, {
   lane: clusterNameOf,
   maxRetry: MAX_RETRY,
   edits: ZONE_EDITS,
-  admission: { validateDelete: validateChildDelete },
+  admission: { validateDelete: validateZoneDelete },
   async observe(c) {
     const servers = await c.children(OBServer);
     const observers = servers.map((server) => ({

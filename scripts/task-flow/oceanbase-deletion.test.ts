@@ -1,0 +1,131 @@
+/** The webhook's decisions about deletions, for a primary `till` in cluster `east` and its standby `copy` in `west`. */
+import { expect, test } from 'vitest';
+import oceanbase from '../../components/task-flow/oceanbase/operator.js';
+import { parseAdmissionReview, type ReviewRequest } from '../../crd-bridge/core/admission/review.js';
+import { flowRules } from '../../crd-bridge/task-flow/review.js';
+import { WEBHOOK_PATHS } from '../../crd-bridge/webhook/configuration.js';
+import { clusterSpec, tenantSpec } from './oceanbase.js';
+
+interface Stored {
+  kind?: string;
+  metadata?: object;
+  spec?: object;
+  status?: object;
+}
+/** Fields to merge into the objects of these names. `null` removes an object. */
+type Changes = Record<string, Stored | null>;
+
+const ALLOWED = 'allowed';
+const annotated = (value: string, more = {}) => ({
+  metadata: { annotations: { 'oceanbase.oceanbase.com/ignore-deletion': value }, ...more },
+});
+const CONSENT = annotated('false');
+const PROTECTED = annotated('true');
+const TERMINATING = { deletionTimestamp: '2027-01-01T12:00:00Z' };
+
+const site = (name: string): Record<string, Stored> => {
+  const { observer: observerTemplate, topology } = clusterSpec(name);
+  const shared = { clusterName: name, clusterId: 1, observerTemplate };
+  const labels = { 'ref-obcluster': name };
+  return {
+    [name]: { kind: 'OBCluster', spec: clusterSpec(name) },
+    [`${name}-zone`]: { kind: 'OBZone', metadata: { labels }, spec: { ...shared, topology: topology[0] } },
+    [`${name}-server`]: {
+      kind: 'OBServer',
+      metadata: { labels: { ...labels, 'ref-obzone': `${name}-zone` } },
+      spec: { ...shared, zone: 'zone1' },
+    },
+  };
+};
+const tenant = (spec: object, tenantRole: string): Stored => ({
+  kind: 'OBTenant',
+  spec,
+  status: {
+    status: 'running',
+    tenantRole,
+    roleChangedAt: '',
+    origin: 'till',
+    tenantRecordInfo: { tenantID: 1002 },
+    resourcePool: [{ zoneList: 'zone1' }],
+  },
+});
+const STANDBY = { tenantRole: 'STANDBY', source: { tenant: 'till' } };
+const OBJECTS: Record<string, Stored> = {
+  ...site('east'),
+  ...site('west'),
+  till: tenant(tenantSpec('till', 'east'), 'PRIMARY'),
+  copy: tenant(tenantSpec('copy', 'west', STANDBY), 'STANDBY'),
+};
+
+/** @returns the refusal, or {@link ALLOWED}. A name that no object has stands for the namespace. */
+async function remove(target: string, changes: Changes, propagationPolicy = 'Background', failure?: Error) {
+  const objects = Object.keys({ ...OBJECTS, ...changes })
+    .filter((name) => changes[name] !== null)
+    .map((name) => {
+      const [base, change] = [OBJECTS[name], changes[name]];
+      const identity = { name, namespace: 'here', uid: name, creationTimestamp: '2027-01-01T10:00:00Z' };
+      return {
+        kind: change?.kind ?? base?.kind,
+        metadata: { ...identity, ...base?.metadata, ...change?.metadata },
+        spec: { ...base?.spec, ...change?.spec },
+        status: { ...base?.status, ...change?.status },
+      };
+    });
+  const list = (type: { kind: string }) =>
+    failure ? Promise.reject(failure) : Promise.resolve(objects.filter(({ kind }) => kind === type.kind));
+  const get = async (type: { kind: string }, name: string) =>
+    (await list(type)).find(({ metadata }) => metadata.name === name);
+  const oldObject = objects.find(({ metadata }) => metadata.name === target);
+  const request = parseAdmissionReview({
+    request: {
+      uid: '',
+      kind: { kind: oldObject?.kind ?? 'Namespace' },
+      operation: 'DELETE',
+      namespace: 'here',
+      oldObject: oldObject ?? { metadata: { name: 'here' } },
+      options: { propagationPolicy },
+    },
+  });
+  const rules = flowRules(
+    oceanbase,
+    () => Promise.resolve(true),
+    () => ({ get, list }) as never,
+  );
+  const response = await rules(WEBHOOK_PATHS.validate, request as ReviewRequest);
+  return response?.allowed === false ? response.message : ALLOWED;
+}
+
+test.for<[string, string, Changes, string]>([
+  [
+    "a primary's server",
+    'east-server',
+    {},
+    'OBTenant "till" is a primary; delete it with --cascade=background',
+  ],
+  ["a primary's zone", 'east-zone', {}, 'drover flow protect obzone/east-zone -n here --off'],
+  ['a terminating server', 'east-server', { 'east-server': { metadata: TERMINATING } }, 'is a primary'],
+  ["a protected tenant's server", 'west-server', { copy: PROTECTED, west: CONSENT }, '"copy" is protected'],
+  ["a protected cluster's zone", 'west-zone', { west: PROTECTED }, '"west" is protected'],
+  ["a held cluster's zone", 'west-zone', { west: annotated('true', TERMINATING) }, '"west" is protected'],
+  ['a server of a zone that stays', 'east-server', { 'east-zone': CONSENT }, 'is a primary'],
+  ["a standby's server", 'west-server', {}, ALLOWED],
+  ['a server with consent', 'east-server', { 'east-server': CONSENT }, ALLOWED],
+  [
+    'a server that follows its zone',
+    'east-server',
+    { 'east-zone': annotated('false', TERMINATING) },
+    ALLOWED,
+  ],
+  ['a zone that follows its cluster', 'east-zone', { east: annotated('false', TERMINATING) }, ALLOWED],
+  ['a server whose cluster is gone', 'east-server', { east: null }, ALLOWED],
+  ['a server whose primary has consent', 'east-server', { till: CONSENT }, ALLOWED],
+])('[F7.6] the foreground deletion of %s', async ([, target, changes, expected]) => {
+  expect(await remove(target, changes, 'Foreground')).toContain(expected);
+});
+
+test('[F6.2] [F7.6] a background deletion is left to the flow, also if its check fails', async () => {
+  const failure = new Error('timeout');
+  expect(await remove('east-server', { east: PROTECTED, till: PROTECTED })).toBe(ALLOWED);
+  expect(await remove('east-server', {}, 'Background', failure)).toBe(ALLOWED);
+  expect(await remove('east-server', {}, 'Foreground', failure)).toContain('try again');
+});
