@@ -129,3 +129,33 @@ test('[F6.2] [F7.6] a background deletion is left to the flow, also if its check
   expect(await remove('east-server', {}, 'Background', failure)).toBe(ALLOWED);
   expect(await remove('east-server', {}, 'Foreground', failure)).toContain('try again');
 });
+
+const reporting = (reason: string): Stored => ({ status: { conditions: [{ type: 'Ready', reason }] } });
+const DOWN = reporting('PeerUnreachable');
+const LAST_COPY = 'may be the last copy, because its primary "till" is down';
+const successor = (conditions: object[]): Stored => ({
+  kind: 'OBTenant',
+  spec: tenantSpec('next', 'east'),
+  status: { tenantRole: 'PRIMARY', origin: 'till', roleChangedAt: '2027-01-01T11:00:00Z', conditions },
+});
+
+test.for<[string, Changes, string]>([
+  ['does not respond', { till: DOWN }, LAST_COPY],
+  ['has lost its majority', { till: reporting('ReplicasDown') }, LAST_COPY],
+  ['is no longer in its database', { till: reporting('TenantNotFound') }, LAST_COPY],
+  ['is paused in a cluster that is down', { till: reporting('Paused'), east: DOWN }, LAST_COPY],
+  ['is down and protected', { till: { ...DOWN, ...PROTECTED }, east: CONSENT }, LAST_COPY],
+  ['has a successor that is down', { next: successor([{ reason: 'ReplicasDown' }]) }, '"next" is down'],
+  ['responds', {}, ALLOWED],
+  ['has another problem', { till: reporting('PasswordNotSet') }, ALLOWED],
+  ['has a successor that responds', { till: DOWN, next: successor([]) }, ALLOWED],
+  ['has consent', { till: { ...DOWN, ...CONSENT } }, ALLOWED],
+  ['is in a cluster with consent', { till: DOWN, east: CONSENT }, ALLOWED],
+  ['was deleted', { till: null }, ALLOWED],
+  ['went with its cluster', { till: DOWN, east: null }, ALLOWED],
+  ['is down, if the standby has consent', { till: DOWN, copy: CONSENT }, ALLOWED],
+])('[F7.6] the deletion of a standby whose primary %s', async ([, changes, expected]) => {
+  expect(await remove('copy', changes)).toContain(expected);
+  expect(await remove('west', changes)).toContain(expected);
+  expect(await remove('west-server', changes, 'Foreground')).toContain(expected);
+});

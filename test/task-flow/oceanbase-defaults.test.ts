@@ -151,6 +151,25 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     );
   });
 
+  test('[F7.6] the standby of a lost primary is the last copy, until that primary is given up', async ({
+    expect,
+  }) => {
+    const space = await openSites();
+    await createTenantPair(space, 't');
+    await environment.kube.delete(space.key(OBCluster, 'west'), { dryRun: true });
+    await injectDatabaseFault(space, { mode: 'dead', cluster: 'east' });
+    await space.waitForReason(OBTenant, 'tp', 'PeerUnreachable');
+    expect(await refusalOf(space, OBCluster, 'west')).toContain('the last copy');
+    expect(await refusalOf(space, OBTenant, 'ts')).toContain('the last copy');
+
+    await deleteWithData(space, OBCluster, 'east');
+    await space.remove(OBCluster, 'west');
+    await eventually(
+      'the end of the claims',
+      async () => (await space.list(PersistentVolumeClaim)).length === 0,
+    );
+  });
+
   test('[F7.30] a deleted tenant stays in the recycle bin, also while its name is used again', async ({
     expect,
   }) => {

@@ -1,9 +1,10 @@
-/** A primary's data is deleted only with consent. It lies in the volumes of the tenant's cluster (F7.6). */
+/** The last copy of a tenant's data is deleted only with consent. It lies in the volumes of the tenant's cluster (F7.6). */
 import { describeDeletionConsent, getLockHolder, isAbandoned, isTerminating } from 'drover/operator';
 import type { DeletionContext, Kind, ObjectOf, Resource, Violation } from 'drover/operator';
 import { OBCluster, OBServer, OBZone } from './kinds/cluster.js';
 import { OBTenant } from './kinds/tenant.js';
 import { clusterNameOf, getOceanbaseAnnotation } from './relations.js';
+import { findSuccessor, listOtherCopies } from './tenant/lineage.js';
 import { hasHadRow } from './tenant/lookup.js';
 
 type Reader = Pick<DeletionContext, 'get' | 'list' | 'request'>;
@@ -15,13 +16,47 @@ const isProtected = (object: Resource): boolean =>
 export const allowsDeletion = (object: Resource): boolean =>
   getOceanbaseAnnotation(object, 'ignore-deletion') === 'false';
 
-/** Returns what a tenant is, if it may have writes that no other tenant has. */
-function describeOwnData(tenant: Tenant): string | undefined {
+/** Admission has no connection to the databases, so it relies on what the workers have reported. */
+const OUTAGE_REASONS = ['PeerUnreachable', 'ReplicasDown', 'NotBootstrapped', 'TenantNotFound'];
+
+const reportsOutage = ({ status }: ObjectOf<Kind>): boolean =>
+  status?.conditions?.some(({ reason }) => OUTAGE_REASONS.includes(reason)) === true;
+
+/**
+ * Returns the primary of a standby if it is down and its data is still wanted. A teardown gives up the primary first, so
+ * one that has consent or is gone does not count.
+ */
+async function findLostPrimary(
+  c: Reader,
+  standby: Tenant,
+  all: readonly Tenant[],
+): Promise<Tenant | undefined> {
+  const primaries = listOtherCopies(standby, all).filter(
+    (copy) => copy.status?.tenantRole === 'PRIMARY' && findSuccessor(copy, all) === undefined,
+  );
+  for (const primary of primaries) {
+    const cluster = await c.get(OBCluster, primary.spec.obcluster);
+    if (cluster === undefined || allowsDeletion(primary)) continue;
+    if (allowsDeletion(cluster) && !isProtected(primary)) continue;
+    if (reportsOutage(primary) || reportsOutage(cluster)) return primary;
+  }
+  return undefined;
+}
+
+/** Returns what a tenant is, if it may have writes that no other live tenant has. */
+async function describeOwnData(
+  c: Reader,
+  tenant: Tenant,
+  all: readonly Tenant[],
+): Promise<string | undefined> {
   const { tenantRole, supersededBy, fencedBy, roleChangedAt } = tenant.status ?? {};
   if (tenantRole === 'PRIMARY') return 'a primary';
   if (fencedBy || (supersededBy && roleChangedAt))
     return 'a former primary, whose last writes its successor may lack';
-  return getLockHolder(OBTenant, tenant) && 'a standby that an operation may have promoted';
+  if (getLockHolder(OBTenant, tenant)) return 'a standby that an operation may have promoted';
+  if (tenantRole !== 'STANDBY') return undefined;
+  const lost = await findLostPrimary(c, tenant, all);
+  return lost && `a standby that may be the last copy, because its primary "${lost.metadata.name}" is down`;
 }
 
 const refuse = (message: string): Violation[] => [{ path: '', reason: 'Protected', message }];
@@ -35,14 +70,20 @@ async function listTenantsAtStake(
   name: string,
   cluster: Resource | undefined,
 ): Promise<{ tenant: Tenant; what: string }[]> {
-  const tenants = (await c.list(OBTenant)).filter(({ spec }) => spec.obcluster === name);
-  return tenants.flatMap((tenant) => {
-    if (isProtected(tenant)) return [{ tenant, what: 'protected' }];
+  const all = await c.list(OBTenant);
+  const describe = async (tenant: Tenant): Promise<string | undefined> => {
+    if (isProtected(tenant)) return 'protected';
     // A cluster that is gone has passed this check, and has taken its consent with it.
-    if (cluster === undefined || allowsDeletion(cluster) || allowsDeletion(tenant)) return [];
-    const what = describeOwnData(tenant);
-    return what === undefined ? [] : [{ tenant, what }];
-  });
+    if (cluster === undefined || allowsDeletion(cluster) || allowsDeletion(tenant)) return undefined;
+    return describeOwnData(c, tenant, all);
+  };
+  const stakes = all
+    .filter(({ spec }) => spec.obcluster === name)
+    .map(async (tenant) => {
+      const what = await describe(tenant);
+      return what === undefined ? [] : [{ tenant, what }];
+    });
+  return (await Promise.all(stakes)).flat();
 }
 
 export const refuseLossOfTenants = async (
@@ -109,7 +150,7 @@ export async function validateTenantDelete(c: Reader & { object: Tenant }): Prom
   if (!hasHadRow(object) || (await isClusterGone(c, obcluster))) return [];
   const cluster = await c.get(OBCluster, obcluster);
   const what =
-    describeOwnData(object) ??
+    (await describeOwnData(c, object, await c.list(OBTenant))) ??
     (cluster && isProtected(cluster) ? `in the protected OBCluster "${obcluster}"` : undefined);
   return what === undefined ? [] : refuse(describeTenantLoss(object, what));
 }
