@@ -159,3 +159,26 @@ test.for<[string, Changes, string]>([
   expect(await remove('west', changes)).toContain(expected);
   expect(await remove('west-server', changes, 'Foreground')).toContain(expected);
 });
+
+test.for([
+  ['SWITCHOVER', 'secondaryTenant'],
+  ['FAILOVER', 'primaryTenant'],
+] as const)('[F7.6] a %s counts before the status of the tenant shows it', async ([type, field]) => {
+  const promotion = (status: string): Stored => ({
+    kind: 'OBTenantOperation',
+    spec: { type },
+    status: { status, [field]: { metadata: { name: 'copy' }, status: { roleChangedAt: '' } } },
+  });
+  const operation = promotion('SUCCESSFUL');
+  const later = '2027-01-01T11:00:00Z';
+  for (const target of ['copy', 'west']) {
+    expect(await remove(target, { operation })).toContain('"copy" is a primary');
+    expect(await remove(target, { operation: promotion('FAILED') })).toBe(ALLOWED);
+    const [switchedBack, createdAgain] = [
+      { status: { roleChangedAt: later } },
+      { metadata: { creationTimestamp: later } },
+    ];
+    for (const copy of [switchedBack, createdAgain])
+      expect(await remove(target, { operation, copy })).toBe(ALLOWED);
+  }
+});

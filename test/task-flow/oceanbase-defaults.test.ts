@@ -74,9 +74,10 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     const space = await openSites();
     const switchover = await createTenantPair(space, 't');
     expect(await operate(space, 'switch', { type: 'SWITCHOVER', switchover })).toBe('SUCCESSFUL');
+    const command = `drover flow protect obtenant/ts -n ${space.namespace} --off`;
+    expect(await refusalOf(space, OBTenant, 'ts')).toContain(command);
     await space.until(OBTenant, 'ts', ({ status }) => status?.tenantRole === 'PRIMARY');
     await space.ready(OBTenant, 'tp');
-    const command = `drover flow protect obtenant/ts -n ${space.namespace} --off`;
     expect(await refusalOf(space, OBTenant, 'ts')).toContain(command);
     expect(await refusalOf(space, OBCluster, 'west')).toContain(command);
     expect(await refusalOf(space)).toContain(command);

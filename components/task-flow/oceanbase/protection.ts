@@ -2,8 +2,8 @@
 import { describeDeletionConsent, getLockHolder, isAbandoned, isTerminating } from 'drover/operator';
 import type { DeletionContext, Kind, ObjectOf, Resource, Violation } from 'drover/operator';
 import { OBCluster, OBServer, OBZone } from './kinds/cluster.js';
-import { OBTenant } from './kinds/tenant.js';
-import { clusterNameOf, getOceanbaseAnnotation } from './relations.js';
+import { OBTenant, OBTenantOperation } from './kinds/tenant.js';
+import { clusterNameOf, getOceanbaseAnnotation, oldestFirst } from './relations.js';
 import { findSuccessor, listOtherCopies } from './tenant/lineage.js';
 import { hasHadRow } from './tenant/lookup.js';
 
@@ -43,6 +43,25 @@ async function findLostPrimary(
   return undefined;
 }
 
+/** An operation releases its lock before the tenant reports the new role. Until then, the status is the one that it recorded. */
+async function isPromotionUnreported(c: Reader, standby: Tenant): Promise<boolean> {
+  const roleChangedAt = standby.status?.roleChangedAt;
+  // An installed CRD may prune the field.
+  if (roleChangedAt === undefined) return false;
+  return (await c.list(OBTenantOperation)).some((operation) => {
+    const { spec, status } = operation;
+    const before = (spec.type === 'FAILOVER' ? status?.primaryTenant : status?.secondaryTenant) as
+      | Partial<Tenant>
+      | undefined;
+    return (
+      status?.status === 'SUCCESSFUL' &&
+      before?.metadata?.name === standby.metadata.name &&
+      before.status?.roleChangedAt === roleChangedAt &&
+      oldestFirst(standby, operation) <= 0
+    );
+  });
+}
+
 /** Returns what a tenant is, if it may have writes that no other live tenant has. */
 async function describeOwnData(
   c: Reader,
@@ -55,6 +74,7 @@ async function describeOwnData(
     return 'a former primary, whose last writes its successor may lack';
   if (getLockHolder(OBTenant, tenant)) return 'a standby that an operation may have promoted';
   if (tenantRole !== 'STANDBY') return undefined;
+  if (await isPromotionUnreported(c, tenant)) return 'a primary';
   const lost = await findLostPrimary(c, tenant, all);
   return lost && `a standby that may be the last copy, because its primary "${lost.metadata.name}" is down`;
 }
