@@ -182,3 +182,18 @@ test.for([
       expect(await remove(target, { operation, copy })).toBe(ALLOWED);
   }
 });
+
+const withZones = (...zones: string[]): Stored => ({
+  spec: { topology: zones.map((zone) => ({ zone, replica: 1 })) },
+});
+
+test.for<[string, Changes, string]>([
+  ["has a primary's pool", {}, 'has a pool of OBTenant "till"'],
+  ['is the only one of a protected cluster', { till: null, east: PROTECTED }, 'is the only zone'],
+  ['has no pool', { east: withZones('zone1', 'zone2'), till: { status: { resourcePool: [] } } }, ALLOWED],
+  ['has left the topology', { east: withZones('zone2') }, ALLOWED],
+  ['has a second OBZone', { twin: OBJECTS['east-zone'] ?? null }, ALLOWED],
+  ['is part of a teardown', { till: CONSENT }, ALLOWED],
+])('[F7.6] the deletion of a zone that %s', async ([, changes, expected]) => {
+  expect(await remove('east-zone', changes)).toContain(expected);
+});

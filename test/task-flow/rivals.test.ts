@@ -77,6 +77,7 @@ describe.concurrent('a cluster with a tenant', LONG_TIMEOUT, async () => {
     await testNamespace.ready(OBZone, 'copy');
     await testNamespace.remove(OBZone, 'copy');
     await testNamespace.gone(OBZone, 'copy');
+    await testNamespace.annotate(OBZone, 'db-1-zone1', 'ignore-deletion', 'false');
     await testNamespace.remove(OBZone, 'db-1-zone1');
     expect(await testNamespace.waitForReason(OBZone, 'db-1-zone1', 'ZoneInUse')).toContain('pool_shop_zone1');
     expect(await statements(testNamespace)).not.toContain('stop zone');

@@ -150,8 +150,42 @@ async function validateChildDelete(c: Reader & { object: Resource }, kind: Kind)
       );
 }
 
-export const validateZoneDelete = (c: DeletionContext<typeof OBZone>): Promise<Violation[]> =>
-  validateChildDelete(c, OBZone);
+export async function validateZoneDelete(c: DeletionContext<typeof OBZone>): Promise<Violation[]> {
+  const refusals = await validateChildDelete(c, OBZone);
+  return refusals.length === 0 && c.request === 'object' ? refuseZoneInUse(c) : refusals;
+}
+
+/** The flow would keep the data, but the zone would stay terminating, and a deletion cannot be taken back. */
+async function refuseZoneInUse(c: DeletionContext<typeof OBZone>): Promise<Violation[]> {
+  const { object, name } = c;
+  const { zone } = object.spec.topology;
+  const clusterName = clusterNameOf(object);
+  const cluster = await c.get(OBCluster, clusterName);
+  if (cluster === undefined || allowsDeletion(object) || isAbandoned(OBZone, object) || isTerminating(object))
+    return [];
+  const { topology } = cluster.spec;
+  // The operator deletes only zones that have left the topology.
+  if (!topology.some((one) => one.zone === zone)) return [];
+  const hasTwin = (await c.list(OBZone)).some(
+    (other) =>
+      other.metadata.name !== name &&
+      clusterNameOf(other) === clusterName &&
+      other.spec.topology.zone === zone &&
+      !isTerminating(other),
+  );
+  const user = (await c.list(OBTenant)).find(
+    ({ spec, status }) =>
+      spec.obcluster === clusterName &&
+      status?.resourcePool?.some(({ zoneList }) => zoneList.split(';').includes(zone)),
+  );
+  if (hasTwin || (user === undefined && topology.length > 1)) return [];
+  // A teardown deletes the zones and the cluster in any order.
+  if ((await describeClusterStake(c, cluster)) === undefined) return [];
+  const cause = user === undefined ? 'is the only zone' : `has a pool of OBTenant "${user.metadata.name}"`;
+  return refuse(
+    `OBZone "${name}" ${cause}, so its deletion could not finish; to remove zone ${zone}, move the pools to other zones, and then take it out of spec.topology of OBCluster "${clusterName}"`,
+  );
+}
 
 export async function validateServerDelete(c: DeletionContext<typeof OBServer>): Promise<Violation[]> {
   // The garbage collector passes the foreground deletion of a zone on to its servers.
