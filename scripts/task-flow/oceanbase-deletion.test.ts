@@ -197,3 +197,10 @@ test.for<[string, Changes, string]>([
 ])('[F7.6] the deletion of a zone that %s', async ([, changes, expected]) => {
   expect(await remove('east-zone', changes)).toContain(expected);
 });
+
+test("[F7.6] a cluster's consent covers its primary in the deletion of the namespace, and in no other", async () => {
+  expect(await remove('namespace', {})).toContain('"till" is a primary');
+  expect(await remove('namespace', { east: CONSENT })).toBe(ALLOWED);
+  expect(await remove('namespace', { east: CONSENT, till: PROTECTED })).toContain('"till" is protected');
+  expect(await remove('till', { east: CONSENT })).toContain('"till" is a primary');
+});

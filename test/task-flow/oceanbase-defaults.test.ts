@@ -96,7 +96,7 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     expect(await listTenantNames(space, 'east')).not.toContain('tp');
     expect(await readTenantColumn(space, 'west', 'ts', 'tenant_role')).toBe('PRIMARY');
 
-    await space.annotate(OBTenant, 'ts', 'ignore-deletion', 'false');
+    await space.annotate(OBCluster, 'west', 'ignore-deletion', 'false');
     await eventually('the deletion', () => environment.kube.delete(namespaceKey(space)).catch(() => false));
     await eventually(
       'the end of the namespace',

@@ -203,6 +203,8 @@ export async function validateTenantDelete(c: Reader & { object: Tenant }): Prom
   if (allowsDeletion(object) || isAbandoned(OBTenant, object) || hasBegun) return [];
   if (!hasHadRow(object) || (await isClusterGone(c, obcluster))) return [];
   const cluster = await c.get(OBCluster, obcluster);
+  // A namespace takes the cluster with it, whose consent covers its primaries.
+  if (c.request === 'namespace' && cluster !== undefined && allowsDeletion(cluster)) return [];
   const what =
     (await describeOwnData(c, object, await c.list(OBTenant))) ??
     (cluster && isProtected(cluster) ? `in the protected OBCluster "${obcluster}"` : undefined);
