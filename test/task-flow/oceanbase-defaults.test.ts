@@ -225,11 +225,13 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     ]).toEqual([true, true]);
   });
 
-  test('[F8.11] a standby that is independent from the start fences no primary', async ({ expect }) => {
+  test('[F8.7] [F8.11] a standby that is independent from the start needs no force, and fences no primary', async ({
+    expect,
+  }) => {
     const space = await openSites();
     await createTenantPair(space, 't');
     await space.annotate(OBTenant, 'ts', 'independent', 'true');
-    await operate(space, 'test', { type: 'FAILOVER', force: true, failover: { standbyTenant: 'ts' } });
+    await operate(space, 'test', { type: 'FAILOVER', failover: { standbyTenant: 'ts' } });
     await space.until(OBTenant, 'ts', ({ status }) => status?.origin?.endsWith('-independent') === true);
     await space.patch(OBTenant, 'tp', { spec: { connectWhiteList: '10.%' } });
     await space.ready(OBTenant, 'tp');

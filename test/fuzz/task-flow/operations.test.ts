@@ -131,6 +131,19 @@ function openWorld() {
   return { world, operate, reconcile, mayDelete, roles, roleOf };
 }
 
+test('[F8.7] only a standby that was never a primary is promoted beside a live one for being independent', async () => {
+  const failOver = async ({ world, operate }: ReturnType<typeof openWorld>, standbyTenant: string) => {
+    world.independent = standbyTenant;
+    return (await operate({ type: 'FAILOVER', failover: { standbyTenant } }, 'fresh', standbyTenant)).reason;
+  };
+  expect(await failOver(openWorld(), 's')).toBe('Successful');
+  const switched = openWorld();
+  const switchover = { primaryTenant: 'p', standbyTenant: 's' };
+  await switched.operate({ type: 'SWITCHOVER', switchover }, 'fresh', 's');
+  await switched.reconcile();
+  expect(await failOver(switched, 'p')).toBe('PrimaryAlive');
+});
+
 const step = fc.record({
   type: fc.constantFrom('SWITCHOVER', 'FAILOVER'),
   to: fc.constantFrom(...SIDES),

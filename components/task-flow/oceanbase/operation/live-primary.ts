@@ -5,6 +5,7 @@ import { connectToCluster } from '../database/session.js';
 import type { TenantRow } from '../database/views/tenant.js';
 import { ignoreFailures } from '../failures.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
+import { getOceanbaseAnnotation } from '../relations.js';
 import { findArchiveWriter } from '../tenant/archive-writer.js';
 import { findSuccessor, listOtherCopies } from '../tenant/lineage.js';
 import { describeOutage } from '../tenant/serving.js';
@@ -23,7 +24,7 @@ const NOT_SERVING = [
 const primaryAlive = (tenant: string, cluster: string): TaskError =>
   failed(
     'PrimaryAlive',
-    `tenant ${tenant} of OBCluster "${cluster}" is still responding as the primary; use SWITCHOVER, or set spec.force`,
+    `tenant ${tenant} of OBCluster "${cluster}" is still responding as the primary; use SWITCHOVER, or set spec.force, which makes that tenant read-only. For a test that leaves it writable, annotate the standby with oceanbase.oceanbase.com/independent=true`,
   );
 
 const isServingPrimary = async (tenant: Omit<FoundTenant, 'object'>): Promise<boolean> =>
@@ -86,12 +87,16 @@ export async function checkSwitchoverIsStranded(
     throw busy('its primary still responds, so wait for it or cancel it');
 }
 
+/** On a tenant that has been a primary, the annotation may be left from that promotion. */
+const isMeantToSplit = ({ object, row }: FoundTenant): boolean =>
+  getOceanbaseAnnotation(object, 'independent') === 'true' && row.roleChangedAt === 0;
+
 /** The checks run together, because each waits for a timeout if its cluster is lost. */
 export async function checkPrimaryIsDown(
   c: ReadContext<typeof OBTenantOperation>,
   standby: FoundTenant,
   isForced = c.spec.force === true,
 ): Promise<void> {
-  if (isForced || standby.row.role === 'PRIMARY') return;
+  if (isForced || standby.row.role === 'PRIMARY' || isMeantToSplit(standby)) return;
   await Promise.all([checkLogSource(c, standby), checkArchiveWriter(c, standby), checkCopies(c, standby)]);
 }
