@@ -77,6 +77,7 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     const command = `drover flow protect obtenant/ts -n ${space.namespace} --off`;
     expect(await refusalOf(space, OBTenant, 'ts')).toContain(command);
     await space.until(OBTenant, 'ts', ({ status }) => status?.tenantRole === 'PRIMARY');
+    await space.until(OBTenant, 'tp', ({ status }) => status?.tenantRole === 'STANDBY');
     await space.ready(OBTenant, 'tp');
     expect(await refusalOf(space, OBTenant, 'ts')).toContain(command);
     expect(await refusalOf(space, OBCluster, 'west')).toContain(command);
