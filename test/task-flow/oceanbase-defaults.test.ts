@@ -4,7 +4,12 @@ import { describe, test } from 'vitest';
 import { LABELS } from '../../api/core/group.js';
 import { PodDisruptionBudget } from '../../components/task-flow/oceanbase/cluster/disruption-budget.js';
 import { OBTenantBackupPolicy } from '../../components/task-flow/oceanbase/kinds/backup.js';
-import { OBCluster, OBParameter, OBServer } from '../../components/task-flow/oceanbase/kinds/cluster.js';
+import {
+  OBCluster,
+  OBParameter,
+  OBServer,
+  OBZone,
+} from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { oceanbaseOperator } from '../../local/operator.js';
@@ -29,6 +34,8 @@ import {
 } from './support/environment.js';
 import { acceptsLogin, acceptsWrite, listTenantNames, readTenantColumn, runSql } from './support/sql.js';
 
+const FOREGROUND = { propagationPolicy: 'Foreground' } as const;
+
 const environment = useOperatorTestEnvironment(oceanbase, await oceanbaseOperator(SHORT_WAITS));
 
 async function openSites(clusters = ['east', 'west'], labels = {}) {
@@ -50,12 +57,14 @@ const namespaceKey = ({ namespace }: OperatorTestNamespace) => ({
   name: namespace,
 });
 /** The webhook fails open, so a busy machine may need a second try. */
-const refusalOf = (space: OperatorTestNamespace, kind?: Kind, name = '') =>
+const refusalOf = (space: OperatorTestNamespace, kind?: Kind, name = '', options = {}) =>
   eventually(`the refusal to delete ${name || 'the namespace'}`, () =>
-    environment.kube.delete(kind ? space.key(kind, name) : namespaceKey(space), { dryRun: true }).then(
-      () => undefined,
-      ({ message }: Error) => (message.includes('try again') ? undefined : message),
-    ),
+    environment.kube
+      .delete(kind ? space.key(kind, name) : namespaceKey(space), { dryRun: true, ...options })
+      .then(
+        () => undefined,
+        ({ message }: Error) => (message.includes('try again') ? undefined : message),
+      ),
   );
 
 describe.concurrent('default settings', LONG_TIMEOUT, () => {
@@ -65,9 +74,11 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     const space = await openSites();
     const switchover = await createTenantPair(space, 't');
     expect(await operate(space, 'switch', { type: 'SWITCHOVER', switchover })).toBe('SUCCESSFUL');
-    await space.until(OBTenant, 'ts', ({ status }) => status?.tenantRole === 'PRIMARY');
-    await space.ready(OBTenant, 'tp');
     const command = `drover flow protect obtenant/ts -n ${space.namespace} --off`;
+    expect(await refusalOf(space, OBTenant, 'ts')).toContain(command);
+    await space.until(OBTenant, 'ts', ({ status }) => status?.tenantRole === 'PRIMARY');
+    await space.until(OBTenant, 'tp', ({ status }) => status?.tenantRole === 'STANDBY');
+    await space.ready(OBTenant, 'tp');
     expect(await refusalOf(space, OBTenant, 'ts')).toContain(command);
     expect(await refusalOf(space, OBCluster, 'west')).toContain(command);
     expect(await refusalOf(space)).toContain(command);
@@ -86,7 +97,7 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     expect(await listTenantNames(space, 'east')).not.toContain('tp');
     expect(await readTenantColumn(space, 'west', 'ts', 'tenant_role')).toBe('PRIMARY');
 
-    await space.annotate(OBTenant, 'ts', 'ignore-deletion', 'false');
+    await space.annotate(OBCluster, 'west', 'ignore-deletion', 'false');
     await eventually('the deletion', () => environment.kube.delete(namespaceKey(space)).catch(() => false));
     await eventually(
       'the end of the namespace',
@@ -123,6 +134,42 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     expect(await listTenantNames(space, 'west')).toEqual(['ts']);
     await space.annotate(OBCluster, 'east', 'ignore-deletion', 'false');
     await Promise.all([space.gone(OBCluster, 'east'), space.gone(OBTenant, 'tp')]);
+  });
+
+  test('[F7.6] a foreground deletion takes no claims of a primary, and ends a cluster that has consent', async ({
+    expect,
+  }) => {
+    const space = await openSites(['db']);
+    await addTenant(space, 'shop', tenantSpec('shop', 'db'));
+    for (const kind of [OBServer, OBZone] as Kind[]) {
+      const name = (await space.list(kind))[0]?.metadata.name;
+      expect(await refusalOf(space, kind, name, FOREGROUND)).toContain('--cascade=background');
+    }
+    await space.annotate(OBCluster, 'db', 'ignore-deletion', 'false');
+    await environment.kube.delete(space.key(OBCluster, 'db'), FOREGROUND);
+    await eventually(
+      'the end of the claims',
+      async () => (await space.list(PersistentVolumeClaim)).length === 0,
+    );
+  });
+
+  test('[F7.6] the standby of a lost primary is the last copy, until that primary is given up', async ({
+    expect,
+  }) => {
+    const space = await openSites();
+    await createTenantPair(space, 't');
+    await environment.kube.delete(space.key(OBCluster, 'west'), { dryRun: true });
+    await injectDatabaseFault(space, { mode: 'dead', cluster: 'east' });
+    await space.waitForReason(OBTenant, 'tp', 'PeerUnreachable');
+    expect(await refusalOf(space, OBCluster, 'west')).toContain('the last copy');
+    expect(await refusalOf(space, OBTenant, 'ts')).toContain('the last copy');
+
+    await deleteWithData(space, OBCluster, 'east');
+    await space.remove(OBCluster, 'west');
+    await eventually(
+      'the end of the claims',
+      async () => (await space.list(PersistentVolumeClaim)).length === 0,
+    );
   });
 
   test('[F7.30] a deleted tenant stays in the recycle bin, also while its name is used again', async ({
@@ -179,11 +226,13 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     ]).toEqual([true, true]);
   });
 
-  test('[F8.11] a standby that is independent from the start fences no primary', async ({ expect }) => {
+  test('[F8.7] [F8.11] a standby that is independent from the start needs no force, and fences no primary', async ({
+    expect,
+  }) => {
     const space = await openSites();
     await createTenantPair(space, 't');
     await space.annotate(OBTenant, 'ts', 'independent', 'true');
-    await operate(space, 'test', { type: 'FAILOVER', force: true, failover: { standbyTenant: 'ts' } });
+    await operate(space, 'test', { type: 'FAILOVER', failover: { standbyTenant: 'ts' } });
     await space.until(OBTenant, 'ts', ({ status }) => status?.origin?.endsWith('-independent') === true);
     await space.patch(OBTenant, 'tp', { spec: { connectWhiteList: '10.%' } });
     await space.ready(OBTenant, 'tp');
