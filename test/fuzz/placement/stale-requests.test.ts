@@ -55,6 +55,17 @@ describe('a Git sync [P9.6] [P9.7]', () => {
     },
   );
 
+  it('repeats no relocation that was turned around', async () => {
+    const driver = await driverAfter();
+    applySpec(driver, relocateSpec('west'));
+    for (let n = 0; n < 100 && driver.step() !== 'R5'; n += 1) await driver.reconcile();
+    expect(driver.step()).toBe('R5');
+    driver.setSpec(relocateSpec('east'));
+    await expectMoveTo(driver, 'east');
+    applySpec(driver, relocateSpec('west'));
+    await expectHeldOn(driver, 'east');
+  });
+
   it('stays held when its source fails for a moment, also in a new epoch', async () => {
     const driver = await committedAndMovedBack();
     applySpec(driver, failoverSpec('west'));

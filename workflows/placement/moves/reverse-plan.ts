@@ -6,6 +6,7 @@ import { writePlacementObject } from '../writes.js';
 import { vrgWorkOf } from '../facts.js';
 import { RECORDED_ANNOTATIONS, atStep, stepNameOf } from './plan.js';
 import { beginPlan, isDecisionGone, releaseClaims, enterStep, archivePlan, stepIndexOf } from './planning.js';
+import { findUsedRequests } from '../requests/used-requests.js';
 import type { RunningPlan, PlacementIntent } from '../state.js';
 import type { RecordedPlan } from '../contract.js';
 
@@ -137,9 +138,18 @@ export async function reverseRelocate(placement: PlacementContext, intent: Place
     ...running.record.before,
     ...(isWhole && { copyOrigin: { cause: 'relocation', at: startedAt } }),
   };
+  // The record loses its target, and a sync must not make that move again (P9.6).
+  const used = findUsedRequests(placement);
   const reversed: RunningPlan = {
     ...running,
-    record: { ...running.record, before, target: home, action: intent.action, generation: intent.generation },
+    record: {
+      ...running.record,
+      before,
+      used,
+      target: home,
+      action: intent.action,
+      generation: intent.generation,
+    },
   };
   state.settled = intent;
   state.handled = Math.max(state.handled, intent.generation);
