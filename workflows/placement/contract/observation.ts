@@ -198,7 +198,7 @@ export interface DrpcFacts {
   isEmergency?: true;
   /** The fields of the spec's move that only an apply has set (P9.6). */
   appliedFields?: string[];
-  /** The manifest that names the move's cluster has an `action` too, whoever set it first. */
+  /** The manifest that names the move's cluster has an `action` too, even if the CLI set it first. */
   isActionDeclared?: true;
   /** `D/requested-at`, while it is fresh. */
   requestedAt?: string;

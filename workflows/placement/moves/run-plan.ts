@@ -28,6 +28,7 @@ import { endPlan, enterStep, reportCleanup, reportStepMoment } from './planning.
 import { showsLastWrite } from './checks.js';
 import { PROOFS } from './proofs.js';
 import type { RunningPlan } from '../state.js';
+import { findSpecialAdvice } from './special-advice.js';
 import { placementStepOf } from './steps.js';
 import {
   canSkipAskingSource,
@@ -38,11 +39,7 @@ import {
 import { findUnrestoredClaims, noteProvenRestore } from '../claims.js';
 import { findHeldRevert } from '../requests/revert-gate.js';
 import { listClaims } from '../volsync.js';
-import {
-  hasDiverged,
-  keepsUnprotectedClaims,
-  restartsSyncingCopy,
-} from '../../../api/placement/recorded-copy.js';
+import { restartsSyncingCopy } from '../../../api/placement/recorded-copy.js';
 import { warningEvent, type WarningCode } from '../../../api/core/warning.js';
 
 const USUAL_PROMOTION_MS = 15_000;
@@ -305,32 +302,6 @@ function reportOldPrimary(placement: PlacementContext, obs: PlacementObservation
       ? `${home} has not synced since it was last promoted`
       : `data from ${home} is synced up to ${synced}`;
   queuePlacementEvent(placement, 'Normal', 'DRPCFailingOver', message);
-}
-
-const VOLSYNC_FINAL_SYNC_ADVICE =
-  'check the ReplicationSources on {home} and the ReplicationDestinations on {target}; the final sync of VolSync cannot be skipped, but a Failover to {target} continues from the last completed sync';
-
-const DEMOTED_SOURCE_ADVICE =
-  'a relocation has already demoted {home}, so a failover back cannot start; save the data from its storage system first, and then repeat the failover to {target} with --accept-loss, which overwrites {home}';
-
-function findSpecialAdvice(
-  { state, name: { name, namespace } }: PlacementContext,
-  plan: RunningPlan,
-  reason: string,
-): string | undefined {
-  const { record } = plan;
-  const back = `\`drover placement failover ${name} {home} --accept-loss -n ${namespace}\` returns to {home}, and loses what was written on {target}`;
-  const skip = `\`drover placement resolve ${name} ${record.plan}/${stepNameOf(plan)}/skip -n ${namespace}\``;
-  if (reason === 'NoClaimsProtected' && keepsUnprotectedClaims(record))
-    return `copy the data of these claims from {home}, because a label no longer brings it to {target}. Then ${skip} deletes them on {home}. Or ${back}`;
-  if (reason === 'FinalSyncPending' && record.volSync === true) return VOLSYNC_FINAL_SYNC_ADVICE;
-  const isDemoted = state.written[record.home]?.replicationState === 'secondary';
-  if (reason !== 'SourceStillPrimary') return undefined;
-  if (isDemoted) return DEMOTED_SOURCE_ADVICE;
-  // The way back from such a copy is held too, unless it accepts the loss (P29.3).
-  return record.copy?.kind === 'Old' || hasDiverged(record)
-    ? `save what you need from the cluster that you give up. Then ${back}; or ${skip} stays on {target}, and overwrites {home}`
-    : undefined;
 }
 
 /** A claim that was added after the last sync has no volume on the target, which then never becomes Ready (P27.6). */
