@@ -186,6 +186,9 @@ export const withWrittenFor = <T extends Pick<KubeObject, 'metadata'> | DRPlan>(
   ...plan,
   metadata: {
     ...plan.metadata,
-    annotations: { [ANNOTATIONS.writtenFor]: cluster, ...plan.metadata.annotations },
+    annotations: {
+      ...plan.metadata.annotations,
+      [ANNOTATIONS.writtenFor]: plan.metadata.annotations?.[ANNOTATIONS.writtenFor] || cluster,
+    },
   },
 });

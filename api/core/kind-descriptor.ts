@@ -95,6 +95,8 @@ export interface KindDescriptor extends KindName {
   reviewed: boolean;
   /** Absent if admission does not mutate objects of this kind. */
   stamps?: AdmissionStamps;
+  /** An annotation that admission puts back when an update, such as `kubectl replace`, drops it. */
+  keptAnnotation?: string;
   guards?: readonly AdmissionGuard[];
   /** The source of the rules in `deploy/rbac`. */
   access: readonly Access[];

@@ -126,6 +126,7 @@ export const DR_KINDS = [
       },
     ],
     reviewed: true,
+    keptAnnotation: ANNOTATIONS.writtenFor,
     access: [
       ...READERS,
       AUTHORS,

@@ -27,9 +27,11 @@ export const allowsAllWritesHere = (
   plan: Pick<DRPlanSpec, 'writesFollowTakeover'> | undefined,
 ): boolean => execution.inThisCluster === true || plan?.writesFollowTakeover === true;
 
-/** The cluster in which Drover ran the plan before a takeover, unless its writes follow. */
+/** The cluster in which Drover ran the plan before a takeover, unless its writes follow. An empty annotation names none. */
 export const findWrittenFor = ({ metadata, spec }: DRPlan): string | undefined =>
-  spec.writesFollowTakeover === true ? undefined : metadata.annotations?.[ANNOTATIONS.writtenFor];
+  spec.writesFollowTakeover === true
+    ? undefined
+    : metadata.annotations?.[ANNOTATIONS.writtenFor] || undefined;
 
 /** Whether a plan, or one that it nests, has such a write and does not declare that it may follow a takeover. */
 export function hasUndeclaredWrites(plan: DRPlan | undefined, definitions: Definitions, depth = 0): boolean {

@@ -78,7 +78,10 @@ export function webhookConfigurations(
       // If reinvoked, the webhook would mistake its own stamps for those of an earlier object. Validation rejects
       // changes that another webhook makes afterward.
       webhooks: groups
-        .flatMap(([group, own]) => mutating(options, group, own))
+        .flatMap(([group, own]) => [
+          ...mutating(options, group, own),
+          ...own.flatMap((kind) => keeping(options, kind) ?? []),
+        ])
         .map((entry) => ({ ...entry, reinvocationPolicy: 'Never' })),
     },
   ];
@@ -196,12 +199,30 @@ function mutating(
   });
 }
 
+function keeping(options: WebhookConfigurationOptions, kind: KindDescriptor): Webhook | undefined {
+  const { keptAnnotation, plural, group } = kind;
+  if (keptAnnotation === undefined) return undefined;
+  const expression = `${hasAnnotation('oldObject', keptAnnotation)} && !(${hasAnnotation('object', keptAnnotation)})`;
+  return buildWebhook(options, {
+    name: `keep.${plural}.${group}`,
+    path: WEBHOOK_PATHS.stamp,
+    operations: ['UPDATE'],
+    kinds: [kind],
+    failurePolicy: 'Fail',
+    timeoutSeconds: 3,
+    matchConditions: [{ name: 'annotation-is-dropped', expression }],
+  });
+}
+
+const hasAnnotation = (object: string, annotation: string): string =>
+  `has(${object}.metadata.annotations) && "${annotation}" in ${object}.metadata.annotations`;
+
 /**
  * Builds a CEL expression that is true if an annotation has changed. An empty annotation differs from a missing one.
  */
 export function annotationChangedExpression(annotation: string): string {
   const value = (object: string): string =>
-    `(has(${object}.metadata.annotations) && "${annotation}" in ${object}.metadata.annotations ? "=" + ${object}.metadata.annotations["${annotation}"] : "")`;
+    `(${hasAnnotation(object, annotation)} ? "=" + ${object}.metadata.annotations["${annotation}"] : "")`;
   return `${value('object')} != ${value('oldObject')}`;
 }
 

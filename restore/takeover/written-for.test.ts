@@ -9,10 +9,11 @@ it.each([
   ['000001-aaaaaaaa', undefined, 'aaaaaaaa'],
   ['000002-aaaaaaaa-0f0f0f', undefined, 'aaaaaaaa'],
   ['000002-aaaaaaaa-0f0f0f', 'cccccccc', 'cccccccc'],
-  ['000002-aaaaaaaa-0f0f0f', 'bbbbbbbb', null],
-  ['000001-bbbbbbbb', undefined, null],
+  ['000002-aaaaaaaa-0f0f0f', 'bbbbbbbb', ''],
+  ['000002-aaaaaaaa-0f0f0f', '', 'aaaaaaaa'],
+  ['000001-bbbbbbbb', undefined, ''],
 ])('gives a plan of claim %s that names %s the cluster %s [S10.15]', async (claim, earlier, expected) => {
-  const stored = { metadata: { name: 'p', annotations: earlier && { [ANNOTATIONS.writtenFor]: earlier } } };
+  const stored = { metadata: { name: 'p', annotations: { [ANNOTATIONS.writtenFor]: earlier } } };
   const source = {
     store: { read: () => Promise.resolve(stored) },
     cache: new Map(),

@@ -13,7 +13,8 @@ export async function markPlans(restorer: Restorer, plans: readonly DRPlan[], ow
   await restorer.each('the origin of plans', plans, async (plan) => {
     const { namespace, name } = plan.metadata;
     const cluster = plan.metadata.annotations?.[ANNOTATIONS.writtenFor] ?? own;
-    const annotations = { [ANNOTATIONS.writtenFor]: cluster === own ? null : cluster };
+    // Admission would put a removed annotation back.
+    const annotations = { [ANNOTATIONS.writtenFor]: cluster === own ? '' : cluster };
     await restorer.kube
       .patch(
         { apiVersion: API_VERSION, kind: 'DRPlan', namespace, name },

@@ -1,7 +1,7 @@
 /** New runs of plans that were written for the site before a takeover. Each test continues the previous one. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { readReplicas } from '../../activities/plan/actions/objects/losses/stateful-set.js';
-import { ANNOTATIONS } from '../../api/core/group.js';
+import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import { listActionStatuses } from '../../api/plan/status-actions.js';
 import { startMinioBucket } from '../../scripts/minio.js';
 import { poll } from '../support/poll.js';
@@ -23,6 +23,18 @@ const web = (replicas: number) => ({
     template: { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'web', image: 'web' }] } },
   },
 });
+const service = (app: string) => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { namespace: NAMESPACE, name: 'web' },
+  spec: { selector: { app }, ports: [{ port: 80 }] },
+});
+const DENY_ALL = {
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { namespace: NAMESPACE, name: 'deny' },
+  spec: { podSelector: {}, policyTypes: ['Ingress'] },
+};
 const scale = (replicas: number) => ({ ...web(replicas), spec: { replicas } });
 const write = (name: string, operation: string, object: object) => ({
   name,
@@ -66,10 +78,29 @@ beforeAll(async () => {
     for: { ...DEPLOYMENT, namespace: NAMESPACE, name: 'web' },
     condition: 'object.spec.replicas == 0',
   };
+  const noPods = {
+    for: { apiVersion: 'v1', kind: 'Pod', namespace: NAMESPACE, selector: { matchLabels: { app: 'web' } } },
+    condition: 'size(objects) == 0',
+  };
+  await b.kube.create({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    ...web(1).spec.template,
+    metadata: { namespace: NAMESPACE, name: 'web', labels: { app: 'web' } },
+  });
+  await b.kube.create(service('web'));
+  await a.plan('cuts-off', [
+    [
+      write('same', 'Apply', service('web')),
+      { ...write('deny', 'Apply', DENY_ALL), emergency: { tolerateFailure: true } },
+      write('maintenance', 'Apply', service('maintenance')),
+    ],
+  ]);
   await a.plan('moves', [
     [
       write('stop', 'Patch', scale(0)),
       { name: 'stopped', type: 'Wait', timeout: '20s', wait: stopped },
+      { name: 'no-pods', type: 'Wait', timeout: '20s', wait: noPods },
       write('start', 'Patch', scale(4)),
       write('shrink', 'Patch', scale(1)),
     ],
@@ -82,7 +113,7 @@ beforeAll(async () => {
   await a.plan('follows', [[...removing('follows').flat(), nesting('inner')]], {
     writesFollowTakeover: true,
   });
-  await awaitJournal(b, '7 plans, 7 workflows');
+  await awaitJournal(b, '8 plans, 8 workflows');
   await takeOver(b);
 }, 600_000);
 afterAll(destroySites);
@@ -152,6 +183,29 @@ it('stops an Emergency run at a Patch that may be a promotion, until a user acce
   expect([done.status.phase, await exists('dns')]).toEqual(['Succeeded', true]);
 });
 
+it('cuts off no traffic, and applies what changes nothing [S10.15]', async () => {
+  const { status } = (await b.run('cuts-off', EMERGENCY))!;
+  expect(listActionStatuses(status.stageStatuses).map(({ phase, reason }) => reason ?? phase)).toEqual([
+    'Succeeded',
+    'ToleratedInEmergency',
+    'DecisionNeeded',
+  ]);
+  expect(await b.kube.get({ ...service('web'), ...service('web').metadata })).toMatchObject(service('web'));
+  expect(await b.kube.get({ ...DENY_ALL, ...DENY_ALL.metadata })).toBeUndefined();
+});
+
+it('keeps the guard when a plan is replaced, until its annotation is emptied [S10.15]', async () => {
+  const key = { apiVersion: API_VERSION, kind: 'DRPlan', namespace: NAMESPACE, name: 'cuts-off' };
+  const replace = async () => {
+    const plan = await b.getPlan(key.name);
+    await b.kube.replace({ ...plan, metadata: { ...plan.metadata, annotations: undefined } });
+    return (await b.getPlan(key.name)).metadata.annotations?.[ANNOTATIONS.writtenFor];
+  };
+  expect(await replace()).toMatch(/^\w{8}$/);
+  await b.kube.patch(key, { metadata: { annotations: { [ANNOTATIONS.writtenFor]: '' } } }, { kind: 'merge' });
+  expect(await replace()).toBeUndefined();
+});
+
 it('runs with consent, with writesFollowTakeover, and a plan of this site [S10.15]', async () => {
   expect((await b.run('follows')).status.phase).toBe('Succeeded');
   expect([await exists('follows'), await exists('inner')]).toEqual([false, false]);
@@ -165,9 +219,9 @@ it('runs with consent, with writesFollowTakeover, and a plan of this site [S10.1
 });
 
 it('frees the plans of the first site after moving back, and guards those of the second [S10.15]', async () => {
-  await awaitJournal(a, '8 plans, 8 workflows');
+  await awaitJournal(a, '9 plans, 9 workflows');
   await takeOver(a);
-  expect((await a.getPlan('stops')).metadata.annotations?.[ANNOTATIONS.writtenFor]).toBeUndefined();
+  expect((await a.getPlan('stops')).metadata.annotations?.[ANNOTATIONS.writtenFor]).toBe('');
   const again = { ...EMERGENCY, rerun: 'Allowed' };
   for (const plan of ['stops', 'own']) expect((await a.run(plan, again)).status.phase).toBe('Succeeded');
   expect([await exists('front', a), await exists('own', a)]).toEqual([false, true]);

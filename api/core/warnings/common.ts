@@ -16,4 +16,9 @@ export const COMMON_WARNINGS = {
     '`drover uninstall` finds executions that have not finished.',
     'The command removes nothing, unless `--cancel-runs` or `--abandon-runs` says what happens to them.',
   ],
+  ProtectionKept: [
+    'Harmless',
+    'An update, such as `kubectl replace`, drops the annotation that protects an object from deletion, or a cluster from the plans of another site.',
+    'The webhook puts the annotation back.',
+  ],
 } satisfies WarningEntries;

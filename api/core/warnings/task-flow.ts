@@ -6,11 +6,6 @@ export const TASK_FLOW_WARNINGS = {
     'An edit changes a field that counts only at creation.',
     'The object keeps its value, and a condition names the field. For a credential, it is also not Ready.',
   ],
-  ProtectionKept: [
-    'Harmless',
-    'An update, such as `kubectl replace`, drops the annotation that protects an object from deletion.',
-    'The webhook puts the annotation back.',
-  ],
   WarningsNotChecked: [
     'Harmless',
     'The `warn` function of an operator failed or took too long.',

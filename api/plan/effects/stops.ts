@@ -17,6 +17,9 @@ const STOP_VALUES: ReadonlyMap<string, unknown> = new Map<string, unknown>([
 const WORKLOAD_KINDS: readonly unknown[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob'];
 const UNKNOWN = '?';
 
+/** The kinds whose objects can cut a site off. */
+export const FENCE_KIND = /\w*(NetworkPolicy|AuthorizationPolicy|Fence)\b/;
+
 const isStopValue = (field: FieldPath, value: unknown): boolean =>
   value !== undefined && STOP_VALUES.get(field.join(' ')) === value;
 

@@ -1,7 +1,7 @@
 /** Compiles what the automatic undo of an action needs to know about its plan. */
 import { changesNothing, rollbackOf, timeoutOf } from '../actions/action-defaults.js';
 import { drillSpecOf } from '../drill/fenced.js';
-import { isPlainStop } from '../effects/stops.js';
+import { FENCE_KIND, isPlainStop } from '../effects/stops.js';
 import type { ActionBody, ActionInput } from '../snapshot/run.js';
 import type { Snapshot } from '../snapshot/snapshot-types.js';
 import type { Action } from '../types.js';
@@ -16,7 +16,7 @@ const MAY_HAVE_PODS =
   /\b(Deployment|StatefulSet|DaemonSet|ReplicaSet|ReplicationController|Job|CronJob)\b|kind"?: *['"]?(\{\{|\$\()|^\s*\{\{/m;
 const MAY_BE_CUSTOM = /apiVersion"?: *['"]?[\w-]+\.[\w.-]+(?<!\.k8s\.io)\//;
 const MAY_HAVE_CONTENTS = /\b(Namespace|CustomResourceDefinition)\b|^\s*(kind:.*)?\{\{/m;
-const MAY_CUT_OFF = /\bkind["']?: *["']?\w*(NetworkPolicy|AuthorizationPolicy|Fence)\b/;
+const MAY_CUT_OFF = new RegExp(`\\bkind["']?: *["']?${FENCE_KIND.source}`);
 
 export function compileUndoSettings(
   action: Action,

@@ -6,6 +6,7 @@ import type { DrDeps } from '../types.js';
 import { reviewPlan, reviewWorkflow } from './definitions.js';
 import { reviewExecutionDeletion, reviewPlanDeletion, reviewWorkflowDeletion } from './deletions.js';
 import { reviewExecution } from './executions.js';
+import { keepWrittenFor } from './keep-written-for.js';
 import { createReviewLookups } from './lookups.js';
 import { allowedResponse } from '../../core/admission/review.js';
 import type { ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
@@ -49,5 +50,11 @@ export function createPlanAdmissionRules(
     }
   }
 
-  return { validate, stamp: (request) => stampExecution({ dr, authority, lookups }, request) };
+  return {
+    validate,
+    stamp: (request) =>
+      request.kind === 'DRPlan'
+        ? keepWrittenFor(request)
+        : stampExecution({ dr, authority, lookups }, request),
+  };
 }

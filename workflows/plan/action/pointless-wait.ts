@@ -5,8 +5,8 @@ import type { Cause } from '../../core/outcome.js';
 import type { WorkflowRunner } from './work.js';
 
 /**
- * A Wait for the very object whose stop an Emergency run has left out could only time out and end the recovery, so it is
- * owed with that stop. Every other Wait is evidence of its own, and runs.
+ * A Wait for the very object whose stop an Emergency run has left out, or for pods right after that stop, could only time
+ * out and end the recovery. So it is owed with the stop. Every other Wait is evidence of its own, and runs.
  */
 export function findPointlessWait(
   { input: { actions }, status: { actionStatuses = [] } }: Pick<WorkflowRunner, 'input' | 'status'>,
@@ -14,28 +14,28 @@ export function findPointlessWait(
 ): Cause | undefined {
   const waiting = actions[index]?.body?.action;
   if (waiting?.wait === undefined || waiting.wait.ready === true) return undefined;
-  const leftOut = actionStatuses.find(
-    ({ reason, outputs }, step) =>
+  const previous = actions.slice(0, index).findLastIndex(({ body }) => body?.action.wait === undefined);
+  const leftOut = actionStatuses.find(({ reason, outputs }, position) => {
+    const step = actions[position]?.body?.action;
+    return (
       reason === TOLERATED &&
       outputs?.unaccepted !== undefined &&
-      watches(waiting, actions[step]?.body?.action),
-  );
+      canonicalJson(step?.target ?? null) === canonicalJson(waiting.target ?? null) &&
+      (watches(waiting, step) || (waiting.wait?.for?.kind === 'Pod' && position === previous))
+    );
+  });
   return (
     leftOut && { reason: TOLERATED, message: `it waits for action "${leftOut.name}", which was left out` }
   );
 }
 
 /** Compares the texts, because workflow code cannot read a manifest. */
-function watches({ wait, target }: Action, step: Action | undefined): boolean {
+function watches({ wait }: Action, step: Action | undefined): boolean {
   const manifest = step?.resource?.manifest ?? '';
   const has = (key: string, value: string | undefined): boolean =>
     value !== undefined &&
     [...manifest.matchAll(new RegExp(`\\b${key}["']?: *["']?((?:\\{\\{.*?\\}\\}|[\\w.$()-])+)`, 'g'))].some(
       ([, found]) => found === value,
     );
-  return (
-    has('kind', wait?.for?.kind) &&
-    has('name', wait?.for?.name) &&
-    canonicalJson(step?.target ?? null) === canonicalJson(target ?? null)
-  );
+  return has('kind', wait?.for?.kind) && has('name', wait?.for?.name);
 }

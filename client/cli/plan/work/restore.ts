@@ -297,7 +297,7 @@ async function executeRestore(session: RestoreSession, options: RestoreOptions):
   for (const line of done.map(describeRestored)) terminal.note(line);
   if (writtenFor !== undefined)
     terminal.note(
-      `the plans were written for cluster ${writtenFor}, so they need consent to delete, scale down or patch here without a target; if this cluster replaces that one: kubectl annotate drplans --all -A ${ANNOTATIONS.writtenFor}-`,
+      `the plans were written for cluster ${writtenFor}, so they need consent to delete, scale down or patch here without a target; if this cluster replaces that one: kubectl annotate drplans --all -A --overwrite ${ANNOTATIONS.writtenFor}=`,
     );
   const claim = await restoreClaim(session, namespace);
   if (claim !== undefined) terminal.note(claim);

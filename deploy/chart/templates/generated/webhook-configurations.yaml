@@ -516,6 +516,39 @@ webhooks:
     admissionReviewVersions:
       - v1
     reinvocationPolicy: Never
+  - name: keep.drplans.dr.bkbcs.tencent.com
+    failurePolicy: Fail
+    timeoutSeconds: 3
+    clientConfig:
+      service:
+        namespace: {{ .Release.Namespace }}
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - dr.bkbcs.tencent.com
+        apiVersions:
+          - v1alpha1
+        operations:
+          - UPDATE
+        resources:
+          - drplans
+        scope: Namespaced
+    matchConditions:
+      - name: annotation-is-dropped
+        expression: has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/written-for" in oldObject.metadata.annotations && !(has(object.metadata.annotations) && "dr.bkbcs.tencent.com/written-for" in object.metadata.annotations)
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
   - timeoutSeconds: 3
     name: stamp.iac.drover.dev
     failurePolicy: Fail

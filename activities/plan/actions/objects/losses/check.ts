@@ -2,6 +2,7 @@
  * The one check before an object is deleted or a StatefulSet is scaled down (S16.1 to S16.4). Actions, undos,
  * clean-ups and previews all call it, and decide only how to report its result.
  */
+import { DECISION_NEEDED } from '../../../../../api/plan/reasons/properties.js';
 import { isObject } from '../../../../../api/core/json.js';
 import { formatTruncatedList } from '../../../../../api/core/text.js';
 import { formatRisk, parseRisk } from '../../../../../api/plan/consent.js';
@@ -42,6 +43,8 @@ export interface Loss {
   entry: string;
   /** Follows "because". */
   cause: string;
+  /** An Emergency run may not just leave the step out. */
+  needsDecision?: boolean;
 }
 
 /** The change may be made if there are no losses. */
@@ -189,7 +192,9 @@ export const listEntries = (losses: readonly Loss[]): string[] => [
 
 /** The reason of a step that fails for these losses. */
 export const findLossReason = (losses: readonly Loss[]): string =>
-  parseRisk((losses.find(({ kind }) => kind === 'claim') ?? losses[0])?.entry ?? '').reason;
+  losses.some(({ needsDecision }) => needsDecision)
+    ? DECISION_NEEDED
+    : parseRisk((losses.find(({ kind }) => kind === 'claim') ?? losses[0])?.entry ?? '').reason;
 
 const DATA_KINDS = new Set([
   'ConfigMap',

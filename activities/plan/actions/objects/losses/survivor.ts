@@ -1,11 +1,14 @@
 /** Keeps a step that was written for the site before a takeover from stopping the one that has survived (S10.15). */
+import { mergePatch } from '../../../../../api/core/documents/json-patch.js';
+import { canonicalJson, getOwn } from '../../../../../api/core/json.js';
 import type { Refusal } from '../../../../../api/core/refusal.js';
 import { operationOf } from '../../../../../api/plan/actions/action-defaults.js';
 import { listAcceptedRisks } from '../../../../../api/plan/actions/action-scope.js';
-import { isPlainStart, isPlainStop } from '../../../../../api/plan/effects/stops.js';
+import { FENCE_KIND, isPlainStart, isPlainStop } from '../../../../../api/plan/effects/stops.js';
 import { changesOwnCluster, formatSurvivorRisk } from '../../../../../api/plan/own-cluster-writes.js';
 import { DECISION_NEEDED } from '../../../../../api/plan/reasons/properties.js';
 import { renderString } from '../../../../../api/plan/template/render.js';
+import type { KubeObject } from '../../../../../kube/object.js';
 import type { Attempt } from '../../../attempt/handler.js';
 import type { Loss } from './check.js';
 
@@ -23,6 +26,28 @@ export function findSurvivorLoss(step: Step): Loss | undefined {
   return { kind: 'survivor', entry, cause };
 }
 
+const mustAsk = ({ task, action }: Step): boolean =>
+  task.run.runMode === 'Emergency' && action.emergency?.tolerateFailure !== true;
+
+/** A network policy or a selector may fence the old site, or belong to the start of the new one. */
+export function findCutOffLoss(
+  step: Step,
+  object: KubeObject,
+  current: KubeObject | undefined,
+): Loss | undefined {
+  const loss = findSurvivorLoss(step);
+  const differs = (before: unknown, wanted: unknown): boolean =>
+    wanted !== undefined && canonicalJson(before ?? null) !== canonicalJson(wanted);
+  const mayCutOff =
+    object.kind === 'Service'
+      ? current !== undefined && differs(getOwn(current.spec, 'selector'), getOwn(object.spec, 'selector'))
+      : FENCE_KIND.test(object.kind ?? '') &&
+        (current === undefined || differs(current.spec, mergePatch(current.spec, object.spec ?? {})));
+  if (loss === undefined || !mayCutOff) return undefined;
+  const cause = `it could cut off traffic in this cluster, but ${loss.cause}`;
+  return { ...loss, cause, needsDecision: mustAsk(step) };
+}
+
 /**
  * Refuses a Delete or a Patch before anything is read, because an object that only the old site has would fail an
  * Emergency run. Whether another write stops something depends on the live object.
@@ -36,10 +61,9 @@ export function refuseWriteToSurvivor(
   const body = { action: step.action, params: step.scope.params };
   if (isPlainStart(body)) return undefined;
   // Another Patch may be a promotion, without which a recovery would send its clients to a site that cannot serve them.
-  const isDispensable =
-    operation === 'Delete' || isPlainStop(body) || step.action.emergency?.tolerateFailure === true;
+  const isDispensable = operation === 'Delete' || isPlainStop(body);
   return {
-    reason: isDispensable || step.task.run.runMode !== 'Emergency' ? 'WritesToSurvivor' : DECISION_NEEDED,
+    reason: !isDispensable && mustAsk(step) ? DECISION_NEEDED : 'WritesToSurvivor',
     message: `the ${operation} would hit this cluster, but ${loss.cause}`,
     outputs: { unaccepted: [loss.entry] },
   };

@@ -23,7 +23,7 @@ import {
 import type { Clearance, Loss, LossCheck } from './check.js';
 import { isClaim, ownsNoClaims } from './claims.js';
 import { isStatefulSet, readPolicy, readReplicas } from './stateful-set.js';
-import { findSurvivorLoss } from './survivor.js';
+import { findCutOffLoss, findSurvivorLoss } from './survivor.js';
 import { isStopped } from '../../../../../api/plan/effects/stops.js';
 
 export function buildLossCheck(attempt: Attempt): LossCheck {
@@ -112,10 +112,12 @@ function predictWrite(
 
 /** A Delete, and a Patch that is no start, are refused before their objects are known. */
 async function listSurvivorLosses(task: ObjectTask, attempt: Attempt): Promise<Loss[]> {
-  const loss = ['Apply', 'Replace', 'Patch'].includes(task.operation) ? findSurvivorLoss(attempt) : undefined;
+  const loss = task.operation === 'Delete' ? undefined : findSurvivorLoss(attempt);
   if (loss === undefined || task.subresource === 'status') return [];
   const current = await getObjectIfServed(attempt.kube, keyOf(task.object), attempt.signal);
-  if (current === undefined) return [];
+  const cutOff = findCutOffLoss(attempt, task.object, current);
+  if (cutOff !== undefined) return [cutOff];
+  if (current === undefined || task.operation === 'Create') return [];
   const { next } = predictWrite(task, current, attempt.manager);
   return readReplicas(next) < readReplicas(current) || (isStopped(task.object) && !isStopped(current))
     ? [{ ...loss, cause: `it would be scaled down or suspended in this cluster, but ${loss.cause}` }]
