@@ -21,6 +21,7 @@ export type { SubscriptionAction } from './actions/subscription.js';
 export type { TerraformAction } from './actions/terraform.js';
 export type { ActionTarget } from './schema/actions/target.js';
 export type { WaitAction } from './actions/wait.js';
+export type { WorkloadsAction } from './actions/workloads.js';
 export type { DRWorkflow, DRWorkflowSpec, DRWorkflowStatus } from './schema/workflow.js';
 export type {
   DRPlan,

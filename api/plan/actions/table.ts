@@ -14,6 +14,7 @@ import { plan } from './plan.js';
 import { subscription } from './subscription.js';
 import { terraform } from './terraform.js';
 import { wait } from './wait.js';
+import { workloads } from './workloads.js';
 
 /** The descriptor of each type. CRDs, the API reference and messages use this order, so add new types at the end. */
 export const ACTIONS = {
@@ -32,6 +33,7 @@ export const ACTIONS = {
   Failover: failover,
   Relocate: relocate,
   Exec: exec,
+  Workloads: workloads,
 } as const satisfies Record<string, ActionDescriptor>;
 
 type Actions = typeof ACTIONS;

@@ -1,0 +1,67 @@
+import { z } from 'zod';
+import type { Problem } from '../../core/problem.js';
+import { error, formatFieldValue } from '../../core/schemas/fields.js';
+import type { StepFields } from '../schema/actions/step-fields.js';
+import { checkName } from '../validate/names.js';
+import { isTemplated } from '../validate/sample.js';
+import type { ActionDescriptor } from './descriptor.js';
+
+/** `Kind/name` or `namespace/Kind/name`. */
+export const OBJECT_ENTRY = /^([a-z0-9][a-z0-9-]*\/)?[A-Z][A-Za-z0-9]*\/[^/\s]+$/;
+
+const workloadsActionSchema = z
+  .object({
+    operation: z.enum(['Stop', 'Start']).describe('Stop or Start.'),
+    namespaces: z.array(z.string().min(1).max(253)).min(1).max(64).describe('Namespaces of the workloads.'),
+    exclude: z
+      .array(z.string().min(1).max(512))
+      .max(512)
+      .optional()
+      .describe('Objects to leave alone, with their pods, as Kind/name or namespace/Kind/name.'),
+    application: z
+      .string()
+      .min(1)
+      .max(253)
+      .optional()
+      .describe(
+        "DRApplication whose inventory gives Start its counts. Default: each autoscaler's minimum, or 1.",
+      ),
+  })
+  .describe('Stops or starts all workloads of some namespaces.');
+export type WorkloadsAction = z.infer<typeof workloadsActionSchema>;
+
+/** Workloads: stops or starts whatever runs in some namespaces when the action runs. */
+export const workloads = {
+  field: 'workloads',
+  schema: workloadsActionSchema,
+  title: 'The workloads (type Workloads).',
+  preflight: 'inspect',
+  captures: true,
+  targetable: true,
+  timeoutMs: 900_000,
+  names: { application: 'subdomain' },
+  check: checkWorkloads,
+  summary: summarizeWorkloads,
+} as const satisfies ActionDescriptor<WorkloadsAction>;
+
+function checkWorkloads(block: WorkloadsAction, _step: StepFields, path: string): Problem[] {
+  const { namespaces, exclude = [], application } = block;
+  return [
+    ...namespaces.flatMap((name, index) => checkName(name, `${path}.namespaces[${index}]`, 'label')),
+    ...exclude.flatMap((entry, index) =>
+      isTemplated(entry) || OBJECT_ENTRY.test(entry)
+        ? []
+        : error(
+            `${path}.exclude[${index}]`,
+            'InvalidField',
+            `is ${formatFieldValue(entry)}; must be Kind/name or namespace/Kind/name, such as StatefulSet/db`,
+          ),
+    ),
+    ...checkName(application, `${path}.application`, 'subdomain'),
+  ];
+}
+
+function summarizeWorkloads({ namespaces, exclude = [] }: WorkloadsAction): string {
+  const except = exclude.length === 0 ? '' : `, except ${exclude.join(', ')}`;
+  return `the workloads in ${namespaces.join(', ')}${except}`;
+}
