@@ -32,6 +32,8 @@ export const EXCLUDED_FROM_BACKUP = { 'velero.io/exclude-from-backup': 'true' } 
 export const LABELS = {
   /** On executions: the plan (S1.16). */
   plan: `${GROUP}/plan`,
+  /** On the plans and workflows that a DRApplication owns: its name (O13.2). */
+  application: `${GROUP}/application`,
   /** On plans that use a single workflow: that workflow (S1.16). */
   workflow: `${GROUP}/workflow`,
   /** On objects that an action created: the execution's UID (S3.7). */

@@ -15,6 +15,10 @@ export const NOT_STARTED = {
       'Check the plan, then create a new execution.',
     ],
     AlarmResolved: ['The alert stopped firing before the proposal was approved.'],
+    AlreadyAtSite: [
+      'The application already runs at the destination of this plan, and not at its other site.',
+      'Run the plan for the other direction, if you meant that.',
+    ],
     AlreadyContinued: [
       'A later execution has continued this one.',
       'Continue or revert the last execution of the chain.',

@@ -1,0 +1,42 @@
+/** The two moves of an application, and when each is allowed. The functions are pure, and load no schema. */
+import { LABELS } from '../../core/group.js';
+import type { ObjectMeta } from '../../core/schema.js';
+import { shortenDnsLabel } from '../naming.js';
+import type { PlanRefusal } from '../reasons.js';
+import type { DRApplication, SiteStatus } from './schema.js';
+
+const MAX_NAME_LENGTH = 63;
+
+export const joinName = (...parts: string[]): string => shortenDnsLabel(parts.join('-'), MAX_NAME_LENGTH);
+
+/** @param application the application's name */
+export const movePlanName = (application: string, site: string): string => joinName(application, 'to', site);
+
+/** The name of the application that owns a plan or a workflow. */
+export const findOwningApplication = ({ metadata }: { metadata: Partial<ObjectMeta> }): string | undefined =>
+  metadata.labels?.[LABELS.application];
+
+export const findOtherSite = ({ spec }: Pick<DRApplication, 'spec'>, site: string): string =>
+  spec.sites.find((one) => one !== site) ?? site;
+
+/** The site to which a plan moves the application, if it is one of its two. */
+export const findDestination = ({ metadata, spec }: DRApplication, plan: string): string | undefined =>
+  spec.sites.find((site) => movePlanName(metadata.name, site) === plan);
+
+export const findSiteState = ({ status }: DRApplication, site: string): SiteStatus['state'] | undefined =>
+  status?.sites?.find(({ name }) => name === site)?.state;
+
+/** Refuses a move to where the application already runs alone. In any doubt, either direction is allowed (O13.6). */
+export function checkMove(application: DRApplication, to: string): PlanRefusal | undefined {
+  const { activeSite, move } = application.status ?? {};
+  const from = findOtherSite(application, to);
+  const [source, destination] = [findSiteState(application, from), findSiteState(application, to)];
+  if ((move !== undefined && move.state !== 'Finished') || source === 'Running' || destination === 'Stopped')
+    return undefined;
+  if (activeSite !== to && !(destination === 'Running' && source === 'Stopped')) return undefined;
+  const { name } = application.metadata;
+  return {
+    reason: 'AlreadyAtSite',
+    message: `application "${name}" already runs at ${to} alone; to move it to ${from}, run plan "${movePlanName(name, from)}"`,
+  };
+}

@@ -1,0 +1,14 @@
+/** The names that belong to DRApplications. This file loads no schema. */
+import { GROUP, VERSION } from '../../core/group.js';
+import type { KindName } from '../../core/kind-descriptor.js';
+
+export const APPLICATION_KIND_NAME = {
+  group: GROUP,
+  version: VERSION,
+  kind: 'DRApplication',
+  plural: 'drapplications',
+  word: 'application',
+  words: 'applications',
+  scope: 'Namespaced',
+  shortName: 'drapp',
+} as const satisfies KindName;

@@ -1,0 +1,124 @@
+import { z } from 'zod';
+import { conditionsSchema, time } from '../../core/schema.js';
+import type { KubernetesObject } from '../../core/schema.js';
+import { approval } from '../actions/approval.js';
+import { objectivesSpecSchema } from '../schema/objectives.js';
+import { planSpecSchema, workflowReferenceSchema } from '../schema/plan.js';
+import { gapSchema, inventorySchema } from './inventory.js';
+
+/** Maximum number of gaps in an application's status. */
+export const MAX_GAPS = 100;
+
+const LABEL = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
+const LABEL_RULE = 'must have only lower-case letters, digits and "-"';
+
+const label = (text: string): z.ZodString => z.string().max(63).regex(LABEL, LABEL_RULE).describe(text);
+const objectList = (text: string): z.ZodArray<z.ZodString> =>
+  z.array(z.string().min(1).max(512)).max(256).describe(`${text}, as Kind/name or namespace/Kind/name.`);
+
+const entryFields = {
+  name: label('Name of the entry, unique in its list.'),
+  workflowRef: workflowReferenceSchema.shape.workflowRef
+    .optional()
+    .describe('The DRWorkflow that does the work. It gets the parameters from and to. Default: an Approval.'),
+  params: workflowReferenceSchema.shape.params.describe('Further parameters of the workflow.'),
+};
+
+const dataEntrySchema = z
+  .object({
+    ...entryFields,
+    covers: objectList('The claims and workloads that hold this data').min(1),
+    disposable: z.boolean().optional().describe('The data need not move, so the entry has no step.'),
+  })
+  .describe('Data of the application, and how it moves.');
+export type DataEntry = z.infer<typeof dataEntrySchema>;
+
+const trafficEntrySchema = z.object(entryFields).describe('Traffic of the application, and how it moves.');
+export type TrafficEntry = z.infer<typeof trafficEntrySchema>;
+
+const { notifications, report, historyLimit } = planSpecSchema.shape;
+
+export const applicationSpecSchema = z
+  .object({
+    serviceAccountName: z
+      .string()
+      .max(253)
+      .optional()
+      .describe("ServiceAccount, in the application's namespace, that its plans act as."),
+    namespaces: z
+      .array(label('A namespace.'))
+      .min(1)
+      .max(64)
+      .describe('Namespaces of the workloads, on both sites.'),
+    sites: z
+      .array(z.string().min(1).max(253))
+      .min(2)
+      .max(2)
+      .describe('The two sites, as names of the kubeconfig Secrets that "drover join" writes. Immutable.'),
+    priority: z
+      .int()
+      .optional()
+      .describe('When many applications move together, a higher priority starts first (default 0).'),
+    objectives: objectivesSpecSchema.pick({ rto: true }).optional().describe('Recovery objectives of a move.'),
+    exclude: objectList('Workloads and pods that a move leaves alone').optional(),
+    data: z.array(dataEntrySchema).max(50).optional().describe('What holds data. Entries move in this order.'),
+    traffic: z
+      .array(trafficEntrySchema)
+      .max(50)
+      .optional()
+      .describe('What switches the traffic, in order. Default: one Approval. An empty list means none.'),
+    approvers: approval.schema.shape.approvers
+      .optional()
+      .describe('Users and groups that confirm the entries without a workflow. Required if there is one.'),
+    notifications,
+    report,
+    historyLimit,
+  })
+  .describe('An application that is deployed to two sites and runs at one.');
+/** Spec of a DRApplication. */
+export type DRApplicationSpec = z.infer<typeof applicationSpecSchema>;
+
+const siteStatusSchema = z
+  .object({
+    name: z.string().describe('Name of the site.'),
+    state: z
+      .enum(['Running', 'Stopped', 'Silent', 'Unreadable'])
+      .describe('Running, Stopped, Silent if it does not answer, or Unreadable if access to it fails.'),
+    since: time('When the state was first seen.'),
+  })
+  .describe('A site at the last survey.');
+export type SiteStatus = z.infer<typeof siteStatusSchema>;
+
+const moveSchema = z
+  .object({
+    execution: z.string().describe('Name of the execution.'),
+    uid: z.string().describe('UID of the execution.'),
+    state: z
+      .enum(['Running', 'Unfinished', 'Finished'])
+      .describe('Running, Finished, or Unfinished if a move has stopped halfway.'),
+  })
+  .describe("The newest execution of the application's plans.");
+export type MoveStatus = z.infer<typeof moveSchema>;
+
+export const applicationStatusSchema = z
+  .object({
+    activeSite: z.string().optional().describe('The site at which the application is meant to run.'),
+    sites: z.array(siteStatusSchema).max(2).optional().describe('The sites. A move clears the list.'),
+    move: moveSchema.optional(),
+    surveyedAt: time('When the last survey of the sites began.'),
+    inventory: inventorySchema.optional(),
+    shrunkSince: time('Since when the active site has run less than the inventory, which is kept for an hour.'),
+    gaps: z
+      .array(gapSchema)
+      .max(MAX_GAPS)
+      .optional()
+      .describe('What a move would leave behind or fail at, up to 100. A gap refuses a Planned run.'),
+    observedGeneration: z.int().optional().describe('Generation of the spec that the plans have.'),
+    conditions: conditionsSchema.optional(),
+  })
+  .describe('Where the application runs, and whether a failover would work now.');
+/** Status of a DRApplication. */
+export type DRApplicationStatus = z.infer<typeof applicationStatusSchema>;
+
+/** A DRApplication object. */
+export type DRApplication = KubernetesObject<DRApplicationSpec, DRApplicationStatus>;
