@@ -41,6 +41,7 @@ import { addOceanbaseSimCommand } from './task-flow/commands/sim.js';
 import { createCommandContext, type GlobalOptions } from './core/context.js';
 import { programName } from './core/program-name.js';
 import type { Terminal } from './core/terminal.js';
+import { addFailover } from './plan/commands/failover.js';
 import { addDrill } from './plan/commands/drill.js';
 import { addHelp } from './core/commands/help.js';
 import { HELP_CONFIGURATION } from './core/help.js';
@@ -77,7 +78,7 @@ const COMMAND_GROUPS: Record<string, readonly AddCommands[]> = {
   'Get started:': [addDemo, addInit, addJoin, addUp, addDown, addStatus, addDoctor],
   'Inspect:': [addInspection, addLogs, addReport, addConsole],
   'Check a plan:': [addValidate, addRbac, addPreflight, addReady],
-  'Run a plan:': [addRun, addDrill, addCancel, addContinue, addRevert],
+  'Run a plan:': [addFailover, addRun, addDrill, addCancel, addContinue, addRevert],
   'Steer a run:': [addApprovalCommands, addRunRequests, addResolve],
   'Other systems:': [addTf, addPlacementCommands, addMigrationCommands, addFlowCommand],
   'Administer:': [

@@ -16,6 +16,7 @@ const VERBS: Record<string, RegExp> = {
   key: /^print .*public keys/,
   preflight: /dry run|without changing anything/,
   run: /^(execute|start) an? |and apply/,
+  failover: /^(move|start) (an|one) application/,
   cancel: /^(cancel|stop) (a|the) /,
   approve: /^approve /,
   reject: /^reject /,

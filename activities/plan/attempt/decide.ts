@@ -28,7 +28,7 @@ export async function decideStep(
     if (unmet !== undefined)
       return { kind: unmet.kind, reason: unmet.reason, message: hidden.redact(unmet.message) };
     if (action.type === 'Plan' || action.type === 'Terraform') return { kind: 'nested' };
-    if (action.type === 'Approval') return decideApproval(action, scope);
+    if (action.type === 'Approval') return decideApproval(action, scope, task.run.runMode === 'Drill');
     const wait = decideWait(action, scope);
     return wait.kind === 'failed' ? { ...wait, message: hidden.redact(wait.message) } : wait;
   } catch (error) {
@@ -44,7 +44,10 @@ export async function decideStep(
   }
 }
 
-function decideApproval({ name, approval }: Action, scope: RenderScope): StepDecision {
+/** An approver who obeys the message in a drill would move real data or traffic. */
+const DRILL_NOTICE = 'This is a drill, so change nothing that serves users. ';
+
+function decideApproval({ name, approval }: Action, scope: RenderScope, isDrill: boolean): StepDecision {
   if (approval === undefined) {
     return { kind: 'failed', reason: 'InvalidAction', message: `action "${name}" has no "approval" block` };
   }
@@ -52,7 +55,9 @@ function decideApproval({ name, approval }: Action, scope: RenderScope): StepDec
   return {
     kind: approval.inputs === undefined ? 'approval' : 'approvalWithInputs',
     inputs: approval.inputs,
-    message: hideSecretText(renderString(approval.message, withoutSecretValues(scope))),
+    message:
+      (isDrill ? DRILL_NOTICE : '') +
+      hideSecretText(renderString(approval.message, withoutSecretValues(scope))),
     approvers: approval.approvers,
     quorum: approval.quorum ?? 1,
     excludeRequester: approval.excludeRequester ?? true,

@@ -59,9 +59,16 @@ export const applicationSpecSchema = z
       .int()
       .optional()
       .describe('When many applications move together, a higher priority starts first (default 0).'),
-    objectives: objectivesSpecSchema.pick({ rto: true }).optional().describe('Recovery objectives of a move.'),
+    objectives: objectivesSpecSchema
+      .pick({ rto: true })
+      .optional()
+      .describe('Recovery objectives of a move.'),
     exclude: objectList('Workloads and pods that a move leaves alone').optional(),
-    data: z.array(dataEntrySchema).max(50).optional().describe('What holds data. Entries move in this order.'),
+    data: z
+      .array(dataEntrySchema)
+      .max(50)
+      .optional()
+      .describe('What holds data. Entries move in this order.'),
     traffic: z
       .array(trafficEntrySchema)
       .max(50)
@@ -107,7 +114,9 @@ export const applicationStatusSchema = z
     move: moveSchema.optional(),
     surveyedAt: time('When the last survey of the sites began.'),
     inventory: inventorySchema.optional(),
-    shrunkSince: time('Since when the active site has run less than the inventory, which is kept for an hour.'),
+    shrunkSince: time(
+      'Since when the active site has run less than the inventory, which is kept for an hour.',
+    ),
     gaps: z
       .array(gapSchema)
       .max(MAX_GAPS)

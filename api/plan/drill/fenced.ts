@@ -19,9 +19,15 @@ export const drillSpecOf = (run: {
 }): DrillSpec | undefined => (run.runMode === 'Drill' ? run.plan.spec.drill : undefined);
 
 /** Why a plan without `spec.drill` cannot be drilled (S17.9). */
-export const describeUnfencedDrill = (plan: string): { reason: 'DrillNotFenced'; message: string } => ({
+export const describeUnfencedDrill = (
+  plan: string,
+  application?: string,
+): { reason: 'DrillNotFenced'; message: string } => ({
   reason: 'DrillNotFenced',
-  message: `plan "${plan}" has no spec.drill, so a drill would change its real targets; add spec.drill with a fence, or check the plan with runMode Preview`,
+  message:
+    application !== undefined
+      ? `plan "${plan}" belongs to application "${application}", which has no copy to drill on; preview the move with "drover run ${plan} --dry-run" (runMode Preview)`
+      : `plan "${plan}" has no spec.drill, so a drill would change its real targets; add spec.drill with a fence, or check the plan with runMode Preview`,
 });
 
 /** These types write nothing to Kubernetes themselves, and a nested plan has a fence of its own. */

@@ -68,16 +68,16 @@ export async function createExecution(
 /** Longer than the bridge waits for the targets that it asks before a revert. */
 const MAX_START_WAIT_MS = 20_000;
 /** Longer than the check before the first write of a Planned run. */
-const MAX_CHECK_WAIT_MS = 40_000;
+export const MAX_CHECK_WAIT_MS = 40_000;
 
 /** A proposal starts only after its approval. */
-const isCheckedFirst = (spec: DRPlanExecutionSpec): boolean =>
+export const isCheckedFirst = (spec: DRPlanExecutionSpec): boolean =>
   spec.operationType === 'Execute' &&
   (spec.runMode ?? 'Planned') === 'Planned' &&
   spec.continueExecutionRef === undefined &&
   spec.approval === undefined;
 
-const isPastCheck = ({ status = {} }: DRPlanExecution): boolean =>
+export const isPastCheck = ({ status = {} }: DRPlanExecution): boolean =>
   isTerminalExecution(status.phase) ||
   status.waitingFor !== undefined ||
   status.stageStatuses?.some(({ phase }) => phase === 'Running') === true;

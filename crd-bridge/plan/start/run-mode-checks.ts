@@ -1,4 +1,5 @@
 /** The checks that depend on the run mode. Admission and the start share them. */
+import { findOwningApplication } from '../../../api/plan/application/moves.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { refuseUnlabelledNamespace } from '../../../api/plan/drill/fence.js';
 import { describeUnfencedDrill } from '../../../api/plan/drill/fenced.js';
@@ -30,7 +31,7 @@ export async function checkRunMode(
   if (runMode === 'Preview') return checkPreviewCount(execution, listOthers());
   if (runMode !== 'Drill') return undefined;
   const { drill } = plan.spec;
-  if (drill === undefined) return describeUnfencedDrill(plan.metadata.name);
+  if (drill === undefined) return describeUnfencedDrill(plan.metadata.name, findOwningApplication(plan));
   // One drill can run a nested plan several times before it cleans up.
   const root = findRoot(graph, execution).metadata.uid;
   const others = listOthers().filter((one) => findRoot(graph, one).metadata.uid !== root);

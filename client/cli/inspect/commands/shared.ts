@@ -4,6 +4,7 @@ import { addExamples, outputOption, type CommandRunner } from '../../core/comman
 import { INSPECT_FORMATS } from '../../core/output-format.js';
 import { addWatchOptions, timeoutOption } from '../../core/watch-options.js';
 import { untilOption } from '../../placement/commands/shared.js';
+import { FROM_OPTION, readGroup } from '../../plan/commands/move-group.js';
 import { addServerOptions } from '../../terraform/commands/shared.js';
 import type { InspectFlags, InspectRequest, InspectVerb, ScopeName } from '../request.js';
 
@@ -97,6 +98,7 @@ function addVerbOptions(command: Command, verb: InspectVerb, scope: ScopeName): 
     command.addOption(timeoutOption());
     command.addOption(new Option('--until-end', 'keep watching while the object waits for a user'));
     if (serves('placement')) command.addOption(untilOption());
+    if (scope === 'all') command.option(...FROM_OPTION);
   }
 }
 
@@ -105,20 +107,28 @@ export function addInspectCommands(parent: Command, perform: CommandRunner, scop
   for (const verb of ['get', 'describe', 'explain', 'watch'] as const) {
     const { summary, details } = VERB_HELP[verb](help);
     const isKindOnly = verb === 'get' && (scope === 'all' || scope === 'tf' || scope === 'flow');
+    const takesGroup = verb === 'watch' && scope === 'all';
     const command = parent
       .command(verb)
       .summary(summary)
       .description(`${summary.charAt(0).toUpperCase()}${summary.slice(1)}. ${details}`)
-      .argument(verb === 'get' ? '[target]' : '<target>', `${isKindOnly ? '' : 'NAME, '}KIND or KIND/NAME`)
+      .argument(
+        verb === 'get' || takesGroup ? '[target]' : '<target>',
+        `${isKindOnly ? '' : 'NAME, '}KIND or KIND/NAME`,
+      )
       .argument('[name]', 'name of the object, if the target is a KIND')
       .option('-A, --all-namespaces', 'search all namespaces')
       .option('-l, --selector <labels>', 'select objects by label, such as team=shop,tier!=test')
       .addOption(outputOption(INSPECT_FORMATS))
       .action((target: string | undefined, name: string | undefined, flags: InspectFlags, self: Command) => {
         const request: InspectRequest = { scope, verb, target, name, flags };
-        return perform(self, async (context) =>
-          (await import('../work/inspect.js')).inspect(context, request),
-        );
+        return perform(self, async (context) => {
+          const isGroup = takesGroup && (target === undefined || self.getOptionValue('from') !== undefined);
+          const group = isGroup ? readGroup(self, ['output', 'until']) : undefined;
+          return group === undefined
+            ? (await import('../work/inspect.js')).inspect(context, request)
+            : (await import('../../plan/moves/watch-moves.js')).watchGroup(context, group);
+        });
       });
     addVerbOptions(command, verb, scope);
     const prefix = scope === 'all' ? verb : `${scope} ${verb}`;

@@ -5,7 +5,8 @@ import {
   yesOption,
   collectRepeatedOption,
 } from '../../core/commands/shared.js';
-import type { AnswerOptions } from '../work/answer.js';
+import type { AnswerOptions } from '../answer-subject.js';
+import { addGroupOptions, readGroup } from './move-group.js';
 
 const ANSWERS = {
   approve: {
@@ -29,16 +30,23 @@ export function addApprovalCommands(program: Command, perform: CommandRunner): v
       .command(answer)
       .summary(summary)
       .description(`Answer an Approval action or a proposal as the kubeconfig user. ${effect}`)
-      .argument('<execution>', 'name of the execution')
+      .argument(
+        '[execution]',
+        'name of the execution; one without a pending approval stands for those that it nests',
+      )
       .option('--stage <name>', 'select the approval by its stage')
       .option('--action <name>', 'name or position of the action, if several approvals are pending')
       .option('--reason <text>', 'reason to record in the status')
       .addOption(yesOption())
       .action((execution: string, options: AnswerOptions, self: Command) =>
-        perform(self, async (context) =>
-          (await import('../work/answer.js')).submitApprovalAnswer(context, answer, execution, options),
-        ),
+        perform(self, async (context) => {
+          const group = readGroup(self);
+          return group === undefined
+            ? (await import('../work/answer.js')).submitApprovalAnswer(context, answer, execution, options)
+            : (await import('../moves/steer-moves.js')).answerGroup(context, answer, group, options);
+        }),
       );
+    addGroupOptions(command);
     if (answer === 'approve')
       command.option(
         '--input <name=value>',
@@ -47,6 +55,7 @@ export function addApprovalCommands(program: Command, perform: CommandRunner): v
       );
     addExamples(command, [
       [`${answer} shop-switchover-x7k2p --reason "as agreed"`, summary],
+      [`${answer} --from site-a -A --stage data`, 'answer for every application that leaves site-a'],
       [
         `kubectl annotate drpx shop-switchover-x7k2p dr.bkbcs.tencent.com/${answer}="as agreed"`,
         'do the same with kubectl',

@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { CancelOptions } from '../work/cancel.js';
+import { addGroupOptions, readGroup } from './move-group.js';
 
 export function addCancel(program: Command, perform: CommandRunner): void {
   const command = program
@@ -9,7 +10,7 @@ export function addCancel(program: Command, perform: CommandRunner): void {
     .description(
       'Cancel a run. Running actions are interrupted and the remaining actions are skipped. Completed actions are not undone, but can be reverted.',
     )
-    .argument('<execution>', 'name of the execution')
+    .argument('[execution]', 'name of the execution')
     .option('--reason <text>', 'reason to record in the audit trail')
     .option('--force', 'also abort a rollback in progress, and skip finally stages')
     .addOption(
@@ -27,10 +28,14 @@ export function addCancel(program: Command, perform: CommandRunner): void {
     .addOption(yesOption())
     .addOption(outputOption())
     .action((execution: string, options: CancelOptions, self: Command) =>
-      perform(self, async (context) =>
-        (await import('../work/cancel.js')).runCancelCommand(context, execution, options),
-      ),
+      perform(self, async (context) => {
+        const group = readGroup(self, ['force', 'terminate', 'temporalLost', 'output']);
+        return group === undefined
+          ? (await import('../work/cancel.js')).runCancelCommand(context, execution, options)
+          : (await import('../moves/steer-moves.js')).cancelGroup(context, group, options);
+      }),
     );
+  addGroupOptions(command);
   addExamples(command, [
     ['cancel shop-switchover-x7k2p --reason "wrong site"', 'cancel a run and record the reason'],
     ['cancel shop-switchover-x7k2p --terminate', 'terminate a run that no worker can resume'],

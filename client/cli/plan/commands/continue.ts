@@ -1,6 +1,7 @@
 import { Option, type Command } from 'commander';
 import { addExamples, collectRepeatedOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { ContinueOptions } from '../work/continue.js';
+import { addGroupOptions, readGroup } from './move-group.js';
 import { addNewExecutionOptions } from './shared.js';
 
 export function addContinue(program: Command, perform: CommandRunner): void {
@@ -10,7 +11,7 @@ export function addContinue(program: Command, perform: CommandRunner): void {
     .description(
       'Create an execution that keeps the finished actions of a run and executes the others. Shows what is kept, what runs and what is unknown, and asks for confirmation first.',
     )
-    .argument('<execution>', 'name of the execution to continue')
+    .argument('[execution]', 'name of the execution to continue')
     .addOption(
       new Option('--run-mode <mode>', 'run mode; a Planned run can continue as an Emergency').choices([
         'Planned',
@@ -43,11 +44,14 @@ export function addContinue(program: Command, perform: CommandRunner): void {
       'why you continue the run; required with --repeat, --owed, --skip, -p, --preempt and --force',
     )
     .action((execution: string, options: ContinueOptions, self: Command) =>
-      perform(self, async (context) =>
-        (await import('../work/continue.js')).runContinueCommand(context, execution, options),
-      ),
+      perform(self, async (context) => {
+        const group = readGroup(self, ['param', 'preempt', 'accept', 'name', 'output']);
+        return group === undefined
+          ? (await import('../work/continue.js')).runContinueCommand(context, execution, options)
+          : (await import('../moves/steer-moves.js')).continueGroup(context, group, options);
+      }),
     );
-  addNewExecutionOptions(command);
+  addNewExecutionOptions(addGroupOptions(command));
   addExamples(command, [
     ['continue shop-switchover-x7k2p --watch', 'go on after fixing the cause of a failure'],
     [

@@ -73,11 +73,7 @@ async function continueRun(
   );
   const obstacle = checkContinuable(predecessor, spec);
   if (obstacle !== undefined) throw new CliError(obstacle.message);
-  if (needsOverride(spec) && (spec.reason ?? '').trim() === '')
-    throw usageError(
-      '--repeat, --owed, --skip, -p, --preempt and --force need a reason for the audit trail',
-      'add --reason',
-    );
+  if (needsOverride(spec) && (spec.reason ?? '').trim() === '') throw buildMissingReasonError();
   const wanted = { namespace, name: options.name ?? generateExecutionName(spec.planRef, 'Execute'), spec };
   // Only the bridge may read the snapshot, which the outline depends on.
   const answers: Warning[] = [];
@@ -103,6 +99,12 @@ async function continueRun(
   );
   return reportCreatedExecution(context, cluster, await createExecution(kube, wanted), options);
 }
+
+export const buildMissingReasonError = (): CliError =>
+  usageError(
+    '--repeat, --owed, --skip, -p, --preempt and --force need a reason for the audit trail',
+    'add --reason',
+  );
 
 function listRepeated(
   predecessor: DRPlanExecution,

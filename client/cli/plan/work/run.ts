@@ -1,3 +1,4 @@
+import { findOwningApplication } from '../../../../api/plan/application/moves.js';
 import { isAccountName } from '../../../../api/core/service-account.js';
 import { countOf } from '../../../../api/core/text.js';
 import type { Mode } from '../../../../api/plan/order/hooks.js';
@@ -38,7 +39,7 @@ export interface RunOptions extends ProposalOptions, NewExecutionOptions {
   mode?: Mode;
   reason?: string;
   rerun?: boolean;
-  preempt?: boolean;
+  preempt?: boolean | undefined;
   preflight?: boolean;
   dryRun?: boolean;
 }
@@ -109,7 +110,11 @@ export async function executePlanCommand(
   return reportCreatedExecution(context, cluster, execution, options);
 }
 
-function assertPreemptOptions({ preempt = false, runMode = 'Planned', reason = '' }: RunOptions): void {
+export function assertPreemptOptions({
+  preempt = false,
+  runMode = 'Planned',
+  reason = '',
+}: RunOptions): void {
   if (preempt && runMode !== 'Emergency')
     throw usageError(
       `--preempt applies only to an Emergency run, but the run mode is ${runMode}`,
@@ -179,7 +184,7 @@ function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandC
   const { metadata, status } = plan;
   const isFenced = drillSpecOf({ plan, runMode: options.runMode }) !== undefined;
   if (options.runMode === 'Drill' && !isFenced)
-    throw new CliError(describeUnfencedDrill(metadata.name).message);
+    throw new CliError(describeUnfencedDrill(metadata.name, findOwningApplication(plan)).message);
   if (options.runMode === 'Preview') return;
   const holder = status?.currentExecution ?? (isFenced ? status?.currentDrill : undefined);
   if (holder !== undefined && options.preempt !== true && buildProposalSpec(options) === undefined) {

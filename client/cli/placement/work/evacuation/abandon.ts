@@ -17,7 +17,7 @@ import type { SelectionOptions } from '../../commands/shared.js';
 import { buildHubFact, formatDrpcPhase, type LoadedDrpc } from '../../control.js';
 import { annotateRequest, listRequestWarnings } from '../request.js';
 import { expectPlacementResponse } from '../response.js';
-import { selectPlacements, sendToEach, type PlacementSelection } from './selection.js';
+import { selectPlacements, sendToPlacements, type PlacementSelection } from './selection.js';
 import { watchEvacuation } from './watch.js';
 
 export async function abandonCluster(
@@ -52,8 +52,10 @@ export async function abandonCluster(
     ...waiting.map((control) => [placementNameOf(control), formatDrpcPhase(control)] as const),
   ];
   if (waiting.length > 0) await confirmAction(terminal, { question, facts, warnings }, options.yes === true);
-  const taken = await sendToEach(context, { hub, items: waiting.map((control) => ({ control })) }, (loaded) =>
-    requestAbandon(loaded, from, reason),
+  const taken = await sendToPlacements(
+    context,
+    { hub, items: waiting.map((control) => ({ control })) },
+    (loaded) => requestAbandon(loaded, from, reason),
   );
   terminal.out(
     waiting.length === 0

@@ -19,7 +19,7 @@ import { age } from '../../../core/render/time.js';
 import type { SelectionOptions } from '../../commands/shared.js';
 import { buildHubFact } from '../../control.js';
 import { LOSS_WARNING, requestMove, type PlacementMoveOptions } from '../move.js';
-import { selectPlacements, sendToEach, type PlacementSelection } from './selection.js';
+import { selectPlacements, sendToPlacements, type PlacementSelection } from './selection.js';
 import { watchEvacuation, type WatchedPlacement } from './watch.js';
 import { classifyMoveRisk, describeMoveRisk, findCopyRisk } from '../../../../../api/placement/copy-risk.js';
 
@@ -38,7 +38,7 @@ export async function evacuateCluster(context: CommandContext, options: Evacuate
   const moves = entries.filter((entry) => entry.kind === 'move');
   if (moves.some(({ isRequested }) => acceptLoss || !isRequested))
     await confirmAction(terminal, buildPrompt(selection, moves, options), options.yes === true);
-  const sent = await sendToEach(
+  const sent = await sendToPlacements(
     context,
     { hub: selection.hub, items: moves },
     async (loaded, { move }): Promise<WatchedPlacement> => ({

@@ -1,6 +1,5 @@
 /** Finds the applications that `--from`, `-A` and `-l` select, and sends a request to each (P28.1). */
 import type { Command } from 'commander';
-import { errorMessage } from '../../../../../api/core/errors.js';
 import { isManagedClusterAvailable } from '../../../../../api/placement/managed-objects.js';
 import { DRPC } from '../../../../../api/placement/names.js';
 import {
@@ -12,13 +11,13 @@ import {
   placementNameOf,
 } from '../../../../../api/placement/selection.js';
 import type { DRPlacementControl, ManagedCluster } from '../../../../../api/placement/types.js';
-import { isKindNotFound, KubeError } from '../../../../../kube/error.js';
-import { forEachWithLimit } from '../../../../../runtime/concurrency.js';
+import { isKindNotFound } from '../../../../../kube/error.js';
 import { CliError, usageError } from '../../../core/cli-error.js';
 import type { ClusterConnection } from '../../../core/cluster.js';
 import type { CommandContext } from '../../../core/context.js';
 import { collectListPages } from '../../../core/list-all.js';
 import { oneLine } from '../../../core/render/text.js';
+import { sendToEach } from '../../../core/send-to-each.js';
 import type { SelectionOptions } from '../../commands/shared.js';
 import { buildMissingCrdError, type LoadedDrpc } from '../../control.js';
 
@@ -33,8 +32,6 @@ export interface PlacementSelection {
   available: string[];
   unavailable: string[];
 }
-
-const REPORT_EVERY_MS = 2000;
 
 /**
  * Returns undefined if the command names one application.
@@ -94,29 +91,16 @@ export async function selectPlacements(
 export const readAvailability = ({ kube }: ClusterConnection, name: string): Promise<boolean | undefined> =>
   kube.get<ManagedCluster>(managedClusterKey(name)).then(isManagedClusterAvailable, () => undefined);
 
-/** Starts the requests in order, names each that fails, and returns the results of the others. */
-export async function sendToEach<T extends { control: DRPlacementControl }, R>(
-  { terminal }: CommandContext,
+export const sendToPlacements = <T extends { control: DRPlacementControl }, R>(
+  context: CommandContext,
   { hub, items }: { hub: ClusterConnection; items: readonly T[] },
   send: (loaded: LoadedDrpc, item: T) => Promise<R>,
-): Promise<R[]> {
-  const results: R[] = [];
-  const sendOne = async (item: T): Promise<void> => {
-    const { control } = item;
-    const { namespace = '', name } = control.metadata;
-    try {
-      results.push(await send({ hub, control, key: { ...DRPC, namespace, name } }, item));
-    } catch (error) {
-      if (!(error instanceof KubeError || error instanceof CliError)) throw error;
-      terminal.out(
-        `${terminal.outStyle.sign('Failed')} ${placementNameOf(control)}: ${oneLine(errorMessage(error))}`,
-      );
-    }
-  };
-  const timer = setInterval(
-    () => terminal.note(`sent ${results.length} of ${items.length} requests`),
-    REPORT_EVERY_MS,
+): Promise<R[]> =>
+  sendToEach(
+    context,
+    { items, nameOf: ({ control }) => placementNameOf(control), limit: MAX_CONCURRENT_REQUESTS },
+    (item) => {
+      const { namespace = '', name } = item.control.metadata;
+      return send({ hub, control: item.control, key: { ...DRPC, namespace, name } }, item);
+    },
   );
-  await forEachWithLimit(items, MAX_CONCURRENT_REQUESTS, sendOne).finally(() => clearInterval(timer));
-  return results;
-}

@@ -10,22 +10,18 @@ import { DRPC } from '../../../../../api/placement/names.js';
 import { placementNameOf } from '../../../../../api/placement/selection.js';
 import type { DRPlacementControl } from '../../../../../api/placement/types.js';
 import { listAndWatch } from '../../../../../kube/list-and-watch.js';
-import { sleepUnlessAborted } from '../../../../../runtime/poll.js';
 import { FOLLOW_BACKOFF } from '../../../../shared/follow.js';
 import type { CommandContext } from '../../../core/context.js';
 import { EXIT } from '../../../core/exit-codes.js';
-import { createLiveScreen } from '../../../core/live-screen.js';
 import type { Style } from '../../../core/render/style.js';
-import { clipLine, oneLine } from '../../../core/render/text.js';
+import { oneLine } from '../../../core/render/text.js';
+import { renderProgressBar, showTotals, type TotalsFrame } from '../../../core/show-totals.js';
 import { limitWatch } from '../../../core/watch-limit.js';
 import type { PlacementSelection } from './selection.js';
 import { failsForMissingData, isLossHeld, type LossFlags } from '../lines.js';
 
-const DRAW_EVERY_MS = 500;
 /** A request that ends a wait, such as an accepted loss, takes a moment to reach status. */
 const STUCK_FOR_MS = 10_000;
-const BAR_WIDTH = 20;
-const MAX_LIVE_PROBLEMS = 5;
 
 interface Snapshot {
   /** By UID. */
@@ -34,9 +30,7 @@ interface Snapshot {
   outage?: string;
 }
 
-interface Frame {
-  totals: string;
-  problems: string[];
+interface Frame extends TotalsFrame {
   isMoving: boolean;
   /** The applications that started from an old or incomplete copy, or from none. */
   warnings: string[];
@@ -114,35 +108,16 @@ async function followControls(
   }
 }
 
-async function showFrames(
-  { terminal: { screen, note, outStyle }, now }: CommandContext,
-  render: () => Frame,
-  signal: AbortSignal,
-): Promise<void> {
-  const live = screen && createLiveScreen(screen);
-  let [movedAt, shown] = [now(), [] as string[]];
-  while (!signal.aborted) {
-    const { totals, problems, isMoving } = render();
-    if (isMoving) movedAt = now();
-    else if (problems.length === 0 || now() - movedAt >= STUCK_FOR_MS) break;
-    const lines = [...problems, totals];
-    if (screen)
-      live?.draw(
-        [...limitProblems(problems), totals].map((line) =>
-          clipLine(line, screen.size().columns - 1, outStyle.unicode),
-        ),
-      );
-    else for (const line of lines) if (!shown.includes(line)) note(line);
-    shown = lines;
-    await sleepUnlessAborted(DRAW_EVERY_MS, signal);
-  }
-  live?.close();
+function showFrames(context: CommandContext, render: () => Frame, signal: AbortSignal): Promise<void> {
+  let movedAt = context.now();
+  const renderUntilRest = (): Frame | undefined => {
+    const frame = render();
+    if (frame.isMoving) movedAt = context.now();
+    const isAtRest = frame.problems.length === 0 || context.now() - movedAt >= STUCK_FOR_MS;
+    return !frame.isMoving && isAtRest ? undefined : frame;
+  };
+  return showTotals(context, renderUntilRest, signal);
 }
-
-const limitProblems = (problems: string[]): string[] =>
-  problems.length <= MAX_LIVE_PROBLEMS
-    ? problems
-    : [...problems.slice(0, MAX_LIVE_PROBLEMS), `  and ${problems.length - MAX_LIVE_PROBLEMS} more`];
 
 function renderFrame(
   { controls, outage }: Snapshot,
@@ -164,11 +139,8 @@ function renderFrame(
       ? { ...one.risk, control: one.control }
       : [],
   );
-  const [full, empty] = style.unicode ? ['█', '░'] : ['#', '.'];
-  const filled = Math.floor((BAR_WIDTH * counts.available) / all.length);
-  const bar = style.good(full.repeat(filled)) + style.dim(empty.repeat(BAR_WIDTH - filled));
   return {
-    totals: `${bar}  ${formatTotals(counts)}${formatMissingData(risks)}`,
+    totals: `${renderProgressBar(counts.available, all.length, style)}  ${formatTotals(counts)}${formatMissingData(risks)}`,
     warnings: risks.map(({ control, message }) => toLine(control, message)),
     isDataMissing: risks.some((risk) => failsForMissingData(risk, flags)),
     held: risks.filter((risk) => isLossHeld(risk, flags)).map(({ control }) => placementNameOf(control)),
