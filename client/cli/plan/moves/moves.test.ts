@@ -38,7 +38,7 @@ const inStage = (name: string, action: object) => ({
     {
       name,
       phase: 'Running',
-      workflowExecutions: [{ actionStatuses: [{ name, phase: 'Running', ...action }] }],
+      workflowExecutions: [{ workflowRef: { name }, actionStatuses: [{ name, phase: 'Running', ...action }] }],
     },
   ],
 });
@@ -91,7 +91,7 @@ describe('failover --from [O12.17]', () => {
 
   it('takes over a Planned run only with --preempt', async () => {
     putApplication('web');
-    putRun('web-to-b-1', { phase: 'Running' });
+    putRun('web-to-b-1', asking('data'));
     const left = await drover('failover --from a --run-mode Emergency --yes');
     expect([left.code, specs()]).toEqual([1, []]);
     expect(left.err).toContain('add --preempt');
