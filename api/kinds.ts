@@ -2,6 +2,7 @@
 import type { KindDescriptor } from './core/kind-descriptor.js';
 import { PLACEMENT_KINDS } from './placement/kinds.js';
 import { MIGRATION_KINDS } from './migration/kinds.js';
+import { APPLICATION_KIND } from './plan/application/kind.js';
 import { DR_KINDS } from './plan/kinds.js';
 import { REPORT_KIND } from './plan/report/kind.js';
 import { TRIGGER_KIND } from './plan/triggers/kind.js';
@@ -13,6 +14,7 @@ export const ALL_KINDS: readonly KindDescriptor[] = [
   ...DR_KINDS,
   REPORT_KIND,
   TRIGGER_KIND,
+  APPLICATION_KIND,
   ...TERRAFORM_KINDS,
   ...PLACEMENT_KINDS,
   ...MIGRATION_KINDS,

@@ -8,6 +8,8 @@ import { MIGRATION_NAME } from './migration/names.js';
 import { buildMigrationView, type MigrationViewOptions } from './migration/view-model.js';
 import { PLACEMENT_KIND_NAMES } from './placement/kind-names.js';
 import { buildPlacementView } from './placement/view-model.js';
+import { APPLICATION_KIND_NAME } from './plan/application/names.js';
+import { buildApplicationView } from './plan/application/view.js';
 import { DR_KIND_NAMES } from './plan/kind-names.js';
 import { REPORT_KIND_NAME } from './plan/report/names.js';
 import { TRIGGER_KIND_NAME } from './plan/triggers/names.js';
@@ -33,6 +35,7 @@ const BUILDERS: readonly (readonly [KindName, ViewBuilder])[] = [
   [DR_KIND_NAMES.DRPlanExecution, buildExecutionView],
   [DR_KIND_NAMES.DRPlan, buildPlanView],
   [TRIGGER_KIND_NAME, buildTriggerView],
+  [APPLICATION_KIND_NAME, buildApplicationView],
   [REPORT_KIND_NAME, buildReportView],
   [TERRAFORM_KIND_NAMES.TerraformRun, buildTerraformRunView],
   [TERRAFORM_KIND_NAMES.Workspace, buildWorkspaceView],

@@ -37,6 +37,11 @@ const READERS: readonly Access[] = (['bridge', 'view', 'operator', 'driller'] as
 }));
 const AUTHORS: Access = { role: 'edit', verbs: ['create', 'update', 'patch', 'delete', 'deletecollection'] };
 const STATUS: Access = { role: 'bridge', part: 'status', verbs: ['patch'] };
+const OWNER: Access = {
+  role: 'bridge',
+  verbs: ['create', 'patch', 'delete'],
+  why: 'Writes the plans and workflows of DRApplications.',
+};
 
 export const DR_KINDS = [
   {
@@ -51,7 +56,7 @@ export const DR_KINDS = [
       MESSAGE,
     ],
     reviewed: true,
-    access: [...READERS, AUTHORS, STATUS],
+    access: [...READERS, AUTHORS, STATUS, OWNER],
     selectable: ['.status.phase'],
   },
   {
@@ -131,6 +136,7 @@ export const DR_KINDS = [
       ...READERS,
       AUTHORS,
       STATUS,
+      OWNER,
       {
         role: 'bridge',
         verbs: ['patch'],

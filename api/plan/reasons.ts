@@ -2,7 +2,7 @@
 import type { Refusal } from '../core/refusal.js';
 import { ANY_ACTION, KUBERNETES_ACTIONS, NETWORK_ACTIONS, SYSTEM_ACTIONS } from './reasons/actions.js';
 import type { ReasonGroup, ReasonOf } from './reasons/entry.js';
-import { CONDITIONS, REQUESTS, TRIGGERS } from './reasons/operations.js';
+import { APPLICATIONS, CONDITIONS, REQUESTS, TRIGGERS } from './reasons/operations.js';
 import { POD_ACTIONS } from './reasons/pods.js';
 import { NOT_PROGRESSING, RUN_ENDED, SKIPS } from './reasons/run.js';
 import { NOT_STARTED, REVERTS } from './reasons/start.js';
@@ -21,6 +21,7 @@ const GROUPS = [
   REQUESTS,
   CONDITIONS,
   TRIGGERS,
+  APPLICATIONS,
 ] as const;
 
 export const REASON_GROUPS: readonly ReasonGroup[] = GROUPS;

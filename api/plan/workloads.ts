@@ -111,3 +111,6 @@ export const POD_REFERENCE_KINDS = [
   'ConfigMap',
   'PersistentVolumeClaim',
 ] as const;
+
+/** Sites often pull from registries of their own, so only the last part of the name and the tag or digest count. */
+export const withoutRegistry = (image = 'no image'): string => image.slice(image.lastIndexOf('/') + 1);

@@ -1,3 +1,4 @@
+import { getApplication, startFailover } from './application.js';
 import { connect } from './connect.js';
 import {
   answerApproval,
@@ -20,6 +21,8 @@ export function createClient(clientOptions: ClientOptions = {}): DroverClient {
   return {
     namespace: connection.namespace,
     create: (plan, options) => createExecution(connection, plan, options),
+    failover: (application, to, options) => startFailover(connection, application, to, options),
+    getApplication: (name, options) => getApplication(connection, name, options),
     get: (ref, options) => getExecution(connection, ref, options),
     watch: (ref, options) => watchExecution(connection, ref, options),
     wait: (ref, options) => waitForExecution(connection, ref, options),

@@ -213,6 +213,24 @@ export interface Answer {
   readonly verified: boolean;
 }
 
+/** A point-in-time view of a DRApplication. */
+export interface Application {
+  readonly name: string;
+  readonly namespace: string;
+  /** The site at which it is meant to run. */
+  readonly activeSite: string | undefined;
+  readonly sites: readonly {
+    readonly name: string;
+    readonly state: 'Running' | 'Stopped' | 'Silent' | 'Unreadable' | 'Unknown';
+  }[];
+  /** Whether a failover is known to work now. */
+  readonly ready: boolean;
+  readonly reason: string | undefined;
+  readonly message: string | undefined;
+  /** What a move would leave behind or fail at. A gap refuses a Planned run. */
+  readonly gaps: readonly { readonly reason: string; readonly subject: string; readonly message: string }[];
+}
+
 /** A name in the client's namespace, or an execution that the client returned. The latter is also matched by UID. */
 export type ExecutionRef = string | Pick<Execution, 'name' | 'namespace' | 'uid'>;
 
@@ -221,6 +239,10 @@ export interface DroverClient {
   readonly namespace: string;
   /** Starts a plan, and returns without waiting for the run. */
   create(plan: string, options?: CreateOptions): Promise<Execution>;
+  /** Starts the plan that moves a DRApplication to one of its sites, and returns without waiting for the run. */
+  failover(application: string, to: string, options?: CreateOptions): Promise<Execution>;
+  /** Reads where a DRApplication runs, and whether a failover would work now. */
+  getApplication(name: string, options?: CallOptions): Promise<Application>;
   /** Reads the current state. */
   get(execution: ExecutionRef, options?: CallOptions): Promise<Execution>;
   /** Yields the current state and each change, and ends after the finished state. It reconnects by itself. */

@@ -6,6 +6,8 @@ import { createRunKeeper } from './deleted/keep.js';
 import { parseCancelAnnotation } from '../../api/core/cancel.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
+import { APPLICATION_KIND_NAME } from '../../api/plan/application/names.js';
+import type { DRApplication } from '../../api/plan/application/schema.js';
 import { hasStarted } from '../../api/plan/runs/links.js';
 import type { DRPolicy } from '../../api/plan/schema/policy.js';
 import type { DRPlan, DRWorkflow } from '../../api/plan/types.js';
@@ -18,6 +20,7 @@ import { createRunController } from '../core/run/controller.js';
 import type { Services } from '../core/services.js';
 import { createStatusController } from '../core/status/controller.js';
 import type { ActionRuns } from '../terraform/action-runs.js';
+import { createApplicationController } from './application/controller.js';
 import { createCatchUpController } from './catch-up/controller.js';
 import { watchEffects } from './effects/watches.js';
 import { withRunGraph } from './executions.js';
@@ -81,7 +84,7 @@ const FINALIZER_INTERVAL_MS = 30_000;
 const LOCK_CHECK_DELAY_MS = 1000;
 
 /**
- * Creates the controllers for workflows, plans, executions and policies.
+ * Creates the controllers for workflows, plans, executions, policies and applications.
  *
  * @param actionRuns creates TerraformRuns for Terraform actions
  */
@@ -155,6 +158,7 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
     }),
     { cache: policies, review },
     triggers,
+    { ...createApplicationController(services, readDeps), review },
     createReadinessController(services, deps, policies),
     createEffectsController(services, readDeps),
     createCatchUpController(services, readDeps),
@@ -174,6 +178,7 @@ function buildDependencies(
   const caches: DrDeps['caches'] = {
     workflows: cache<DRWorkflow>({ apiVersion: API_VERSION, kind: 'DRWorkflow' }),
     plans: cache<DRPlan>({ apiVersion: API_VERSION, kind: 'DRPlan' }),
+    applications: cache<DRApplication>({ apiVersion: API_VERSION, kind: APPLICATION_KIND_NAME.kind }),
     ...withRunGraph(
       cache<CachedExecution>({
         apiVersion: API_VERSION,

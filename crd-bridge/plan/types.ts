@@ -1,5 +1,6 @@
 import type { Sealer } from '../../api/core/seal.js';
 import type { Warning } from '../../api/core/warning.js';
+import type { DRApplication } from '../../api/plan/application/schema.js';
 import type { WriteSummary } from '../../api/plan/effects/recorded.js';
 import type { WriteIndex } from '../../api/plan/effects/write-index.js';
 import type { RunGraph } from '../../api/plan/runs/graph.js';
@@ -118,6 +119,7 @@ export interface DrDeps {
   caches: {
     workflows: Informer<DRWorkflow>;
     plans: Informer<DRPlan>;
+    applications: Informer<DRApplication>;
     executions: Informer<CachedExecution>;
     graph: RunGraph<CachedExecution>;
     writes: WriteIndex<CachedExecution>;

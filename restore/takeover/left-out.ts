@@ -5,6 +5,7 @@ import { originOf, priorStateOwnerOf } from '../../api/plan/runs/links.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { objectRecordId, readExecutionTags, type RecordCategory } from '../../runtime/journal/names.js';
+import { restoreApplicationStatus } from '../application-status.js';
 import { remapOwnerReferences, stripServerFields, suspendIfTrigger, withNewUids } from '../restorable.js';
 import { listObjects } from './restore-definitions.js';
 import { executionKey, restoreRuns } from './restore-runs.js';
@@ -46,6 +47,7 @@ export async function restoreLeftOutObjects(
       if (category === 'prior-state' && (owners ?? []).length === 0) return;
       if ((await restorer.create(stripServerFields(suspendIfTrigger(object), owners))) !== undefined)
         created += 1;
+      if (category === 'drapplications') await restoreApplicationStatus(restorer.kube, object);
     });
   }
   return created;

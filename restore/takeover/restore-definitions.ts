@@ -1,7 +1,8 @@
-/** Restores policies, workflows, plans and triggers, and the state of plans. */
+/** Restores policies, workflows, plans, triggers and applications, and the state of plans and applications. */
 import { API_VERSION, FIELD_MANAGER } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
 import type { ObjectMeta } from '../../api/core/schema.js';
+import { findOwningApplication } from '../../api/plan/application/moves.js';
 import type { DRPlan } from '../../api/plan/types.js';
 import { keyOf, type KubeClient } from '../../kube/client.js';
 import { describeKey, type KubeObject } from '../../kube/object.js';
@@ -16,6 +17,7 @@ import {
   withNewUids,
   withoutRuns,
 } from '../restorable.js';
+import { restoreApplicationStatus } from '../application-status.js';
 import type { Restorer } from './restorer.js';
 import { DEFINITION_KINDS, type Survey } from './survey.js';
 
@@ -52,7 +54,11 @@ export async function compareDefinitions(
   return {
     extra: [...present.keys()].filter((name) => name.startsWith('DRPlan ') && !journaled.has(name)),
     absent: definitions.filter((one) => !present.has(describeObject(one))),
-    differing: definitions.filter((one) => specOf(present.get(describeObject(one)) ?? one) !== specOf(one)),
+    differing: definitions.filter((one) => {
+      const own = present.get(describeObject(one)) ?? one;
+      // The spec of an owned plan or workflow follows that of its application.
+      return specOf(own) !== specOf(one) && findOwningApplication(own) === undefined;
+    }),
   };
 }
 
@@ -74,6 +80,11 @@ export async function restoreDefinitions(
       }),
     );
   }
+  await restorer.each(
+    'the state of applications',
+    survey.definitions.filter(({ kind }) => kind === DEFINITION_KINDS.drapplications),
+    (one) => restoreApplicationStatus(restorer.kube, one),
+  );
 }
 
 /**

@@ -25,6 +25,7 @@ export const DEFINITION_KINDS = {
   drworkflows: 'DRWorkflow',
   drpolicies: 'DRPolicy',
   drtriggers: 'DRTrigger',
+  drapplications: 'DRApplication',
 } as const;
 
 /** The records of some executions, with those that they need. */

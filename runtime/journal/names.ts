@@ -4,6 +4,7 @@ import { createHash, randomUUID } from 'node:crypto';
 export const RECORD_CATEGORIES = [
   'attempts',
   'deleted',
+  'drapplications',
   'drplanexecutions',
   'drplans',
   'drpolicies',

@@ -14,6 +14,7 @@ import {
 import type { ActivityDeps } from '../deps.js';
 import { checkSnapshot, checkSnapshotRisks } from './check-snapshot.js';
 import type { SnapshotCheckDeps } from './check-snapshot.js';
+import { createSiteReader } from './read-sites.js';
 import type { WorkspaceInspector } from './preflight-workspace.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 
@@ -34,6 +35,7 @@ export function createPreflightActivities(
     policies: createPolicyCache(deps.kube),
     confirmIdentity: createIdentityCheck(),
   };
+  const readSites = createSiteReader(checkDeps);
   const findSealProblem = (run: RunIdentity): Promise<string | undefined> =>
     verifier.run(run, 0).then(
       () => undefined,
@@ -53,7 +55,10 @@ export function createPreflightActivities(
       checkSnapshotRisks(task, checkDeps, async (run) => (await findSealProblem(run)) === undefined),
     async checkReadiness(input) {
       await assertSealedInput(input, { sealer, purpose: 'readiness', covered: sealedReadinessInput });
-      const outcome = await checkSnapshot(input.run, checkDeps, 'readiness', input.nestedKinds);
+      const { run, survey, nestedKinds } = input;
+      const outcome = await (survey === undefined
+        ? checkSnapshot(run, checkDeps, 'readiness', nestedKinds)
+        : readSites(run, survey));
       return { outcome, seal: sealer.seal('readiness', sealedReadinessResult(input.workflowId, outcome)) };
     },
   };

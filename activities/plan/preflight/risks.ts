@@ -192,5 +192,9 @@ async function checkApplication(
       entry: formatStaleDataRisk(snapshot),
       refusal: staleData !== undefined && !provesFinalSync(snapshot, outer) ? staleData : undefined,
     });
-  return { risks, isComplete: coverage?.notChecked === undefined };
+  // The bridge has checked the gaps of a DRApplication, so their entries match nothing here (O13.7).
+  const isMove = Object.values(snapshot.workflows).some((workflow) =>
+    workflow.spec.actions.some(({ workloads }) => workloads?.application !== undefined),
+  );
+  return { risks, isComplete: !isMove && coverage?.notChecked === undefined };
 }

@@ -7,6 +7,9 @@ import type { DRApplication, SiteStatus } from './schema.js';
 
 const MAX_NAME_LENGTH = 63;
 
+/** The parameters through which every workflow of a move gets the names of the sites. */
+export const SITE_PARAMETERS: readonly string[] = ['from', 'to'];
+
 export const joinName = (...parts: string[]): string => shortenDnsLabel(parts.join('-'), MAX_NAME_LENGTH);
 
 /** @param application the application's name */
@@ -23,15 +26,15 @@ export const findOtherSite = ({ spec }: Pick<DRApplication, 'spec'>, site: strin
 export const findDestination = ({ metadata, spec }: DRApplication, plan: string): string | undefined =>
   spec.sites.find((site) => movePlanName(metadata.name, site) === plan);
 
-export const findSiteState = ({ status }: DRApplication, site: string): SiteStatus['state'] | undefined =>
-  status?.sites?.find(({ name }) => name === site)?.state;
+export const findSiteState = ({ status }: Pick<DRApplication, 'status'>, site: string): SiteStatus['state'] =>
+  status?.sites?.find(({ name }) => name === site)?.state ?? 'Unknown';
 
 /** Refuses a move to where the application already runs alone. In any doubt, either direction is allowed (O13.6). */
 export function checkMove(application: DRApplication, to: string): PlanRefusal | undefined {
   const { activeSite, move } = application.status ?? {};
   const from = findOtherSite(application, to);
   const [source, destination] = [findSiteState(application, from), findSiteState(application, to)];
-  if ((move !== undefined && move.state !== 'Finished') || source === 'Running' || destination === 'Stopped')
+  if (move?.running === true || move?.unfinished === true || source === 'Running' || destination === 'Stopped')
     return undefined;
   if (activeSite !== to && !(destination === 'Running' && source === 'Stopped')) return undefined;
   const { name } = application.metadata;

@@ -1,5 +1,5 @@
 /** The names that belong to DRApplications. This file loads no schema. */
-import { GROUP, VERSION } from '../../core/group.js';
+import { API_VERSION, GROUP, VERSION } from '../../core/group.js';
 import type { KindName } from '../../core/kind-descriptor.js';
 
 export const APPLICATION_KIND_NAME = {
@@ -12,3 +12,5 @@ export const APPLICATION_KIND_NAME = {
   scope: 'Namespaced',
   shortName: 'drapp',
 } as const satisfies KindName;
+
+export const APPLICATION_TYPE = { apiVersion: API_VERSION, kind: APPLICATION_KIND_NAME.kind } as const;

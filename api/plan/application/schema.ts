@@ -1,10 +1,10 @@
 import { z } from 'zod';
-import { conditionsSchema, time } from '../../core/schema.js';
+import { cel, conditionsSchema, time } from '../../core/schema.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { approval } from '../actions/approval.js';
 import { objectivesSpecSchema } from '../schema/objectives.js';
 import { planSpecSchema, workflowReferenceSchema } from '../schema/plan.js';
-import { gapSchema, inventorySchema } from './inventory.js';
+import { gapSchema, inventorySchema, MAX_INVENTORY_ITEMS } from './inventory.js';
 
 /** Maximum number of gaps in an application's status. */
 export const MAX_GAPS = 100;
@@ -54,6 +54,7 @@ export const applicationSpecSchema = z
       .array(z.string().min(1).max(253))
       .min(2)
       .max(2)
+      .meta(cel({ rule: 'self.all(site, site in oldSelf)', message: 'cannot be changed; create a new application' }))
       .describe('The two sites, as names of the kubeconfig Secrets that "drover join" writes. Immutable.'),
     priority: z
       .int()
@@ -61,7 +62,7 @@ export const applicationSpecSchema = z
       .describe('When many applications move together, a higher priority starts first (default 0).'),
     objectives: objectivesSpecSchema.pick({ rto: true }).optional().describe('Recovery objectives of a move.'),
     exclude: objectList('Workloads and pods that a move leaves alone').optional(),
-    data: z.array(dataEntrySchema).max(50).optional().describe('What holds data. Entries move in this order.'),
+    data: z.array(dataEntrySchema).max(50).optional().describe('What holds data, in the order in which it moves.'),
     traffic: z
       .array(trafficEntrySchema)
       .max(50)
@@ -82,9 +83,10 @@ const siteStatusSchema = z
   .object({
     name: z.string().describe('Name of the site.'),
     state: z
-      .enum(['Running', 'Stopped', 'Silent', 'Unreadable'])
-      .describe('Running, Stopped, Silent if it does not answer, or Unreadable if access to it fails.'),
+      .enum(['Running', 'Stopped', 'Silent', 'Unreadable', 'Unknown'])
+      .describe('Running, Stopped, Silent, Unreadable if access to it fails, or Unknown from a move to its survey.'),
     since: time('When the state was first seen.'),
+    server: z.string().optional().describe('URL of its API server when it was last read.'),
   })
   .describe('A site at the last survey.');
 export type SiteStatus = z.infer<typeof siteStatusSchema>;
@@ -92,24 +94,39 @@ export type SiteStatus = z.infer<typeof siteStatusSchema>;
 const moveSchema = z
   .object({
     execution: z.string().describe('Name of the execution.'),
-    uid: z.string().describe('UID of the execution.'),
-    state: z
-      .enum(['Running', 'Unfinished', 'Finished'])
-      .describe('Running, Finished, or Unfinished if a move has stopped halfway.'),
+    startTime: time('When it started.'),
+    running: z.boolean().optional().describe('Whether it is still running.'),
+    unfinished: z.boolean().optional().describe('Whether it, or a move before it, has stopped halfway.'),
   })
   .describe("The newest execution of the application's plans.");
 export type MoveStatus = z.infer<typeof moveSchema>;
 
+const heldSchema = z
+  .object({
+    subject: z.string().describe('The object, as namespace/Kind/name.'),
+    change: z.enum(['Deleted', 'Stopped', 'Unready']).describe('Deleted, Stopped or Unready.'),
+    since: z.iso.datetime({ offset: true }).describe('When the change was first seen.'),
+  })
+  .describe('A loss at the active site.');
+export type HeldChange = z.infer<typeof heldSchema>;
+
+const siteGapSchema = gapSchema.extend({ site: z.string().optional().describe('The site that has it.') });
+export type SiteGap = z.infer<typeof siteGapSchema>;
+
 export const applicationStatusSchema = z
   .object({
     activeSite: z.string().optional().describe('The site at which the application is meant to run.'),
-    sites: z.array(siteStatusSchema).max(2).optional().describe('The sites. A move clears the list.'),
+    sites: z.array(siteStatusSchema).max(2).optional().describe('The two sites.'),
     move: moveSchema.optional(),
-    surveyedAt: time('When the last survey of the sites began.'),
+    surveyedAt: time('When the last survey of the sites began. A move or a new spec clears it.'),
     inventory: inventorySchema.optional(),
-    shrunkSince: time('Since when the active site has run less than the inventory, which is kept for an hour.'),
+    held: z
+      .array(heldSchema)
+      .max(3 * MAX_INVENTORY_ITEMS)
+      .optional()
+      .describe('Losses that may be a disaster. The inventory records each after an hour, or for a Planned run.'),
     gaps: z
-      .array(gapSchema)
+      .array(siteGapSchema)
       .max(MAX_GAPS)
       .optional()
       .describe('What a move would leave behind or fail at, up to 100. A gap refuses a Planned run.'),

@@ -190,3 +190,45 @@ export const TRIGGERS = {
     Suspended: ['The trigger is suspended.', 'Set `spec.suspend` to false.'],
   },
 } satisfies ReasonGroup;
+
+export const APPLICATIONS = {
+  title: 'An application is not ready',
+  intro:
+    'These are reasons of its condition Ready, of its gaps, and of admission. Ready also uses ChecksFailed, InvalidSpec, NameTaken, NotEvaluated, PlanInvalid and Stale.',
+  reasons: {
+    ActiveSiteContradicted: [
+      'The application runs only at the site that is not its active one.',
+      'Move it to the active site. If it is meant to stay, delete the DRApplication and create it again.',
+    ],
+    ApplicationInUse: ['A move of the application is running.', 'Wait for it or cancel it, then delete the application.'],
+    HasGaps: [
+      'A move would leave something behind, or fail.',
+      'Fix each entry of `status.gaps`. A Planned run can also accept them, and an Emergency run starts anyway.',
+    ],
+    MoveUnfinished: [
+      'A move has stopped halfway.',
+      'Continue or revert its execution, or run the plan for either direction.',
+    ],
+    Moving: ['A move of the application is running.'],
+    NamespaceClaimed: [
+      'An older application has one of these namespaces, in one of these clusters.',
+      'Remove the namespace from one of them.',
+    ],
+    OtherImage: ['A workload has other images at the other site.', 'Deploy the same release to both sites.'],
+    OwnedByApplication: ['A DRApplication writes this plan or workflow.', 'Change or delete the application instead.'],
+    RunsNowhere: ['The application runs at neither site.', 'Run the plan for the site that has its current data.'],
+    RunsOnBoth: [
+      'The application runs at both sites, which may both take writes.',
+      'Stop the site that must not run. If a workload is meant to run at both, add it to `spec.exclude`.',
+    ],
+    SiteUnreachable: [
+      'A site does not answer, or its kubeconfig Secret is missing or does not work.',
+      'Repair its access with `drover join`. If the active site is down, start an Emergency run.',
+    ],
+    TooManyObjects: [
+      'The application has more than 1,000 workloads, CronJobs or autoscalers.',
+      'Split it into several applications.',
+    ],
+    TwinMissing: ['A site lacks a workload that the application runs.', 'Deploy it there, stopped.'],
+  },
+} satisfies ReasonGroup;

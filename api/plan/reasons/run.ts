@@ -57,6 +57,10 @@ export const NOT_PROGRESSING = {
     ],
     TemporalRefused: ['Temporal rejected a request of the bridge.', RETRIED],
     TemporalUnreachable: ['The bridge cannot reach Temporal.', RETRIED],
+    WaitingForSurvey: [
+      'The run starts once a worker has read both sites of its application.',
+      "If this lasts, check that a worker is running, and read the application's Ready condition.",
+    ],
     WaitingForTurn: ['The start limiter is delaying the run.'],
     WorkersBusy: [
       'All worker slots are in use.',

@@ -50,8 +50,8 @@ type Watched = Partial<Record<CopiedCategory, Informer>>;
 export function createJournalSweeps(services: Context['services'], deps: DrDeps, others: Watched): Sweep[] {
   const metrics = createJournalMetrics(services.metrics.registry);
   if (deps.journal === undefined) return [];
-  const { workflows, plans, executions } = deps.caches;
-  const watched = { ...others, drworkflows: workflows, drplans: plans, drplanexecutions: executions };
+  const { workflows, plans, applications, executions } = deps.caches;
+  const watched = { ...others, drworkflows: workflows, drplans: plans, drapplications: applications, drplanexecutions: executions };
   const context: Context = { ...deps.journal, services, deps, seen: { copiedAt: Date.now(), problems: {} } };
   metrics.watch(() => buildReport(context));
   return [

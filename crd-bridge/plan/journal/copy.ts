@@ -37,6 +37,7 @@ export const COPIED_TYPES = {
   drworkflows: { apiVersion: API_VERSION, kind: 'DRWorkflow' },
   drplans: { apiVersion: API_VERSION, kind: 'DRPlan' },
   drtriggers: { apiVersion: API_VERSION, kind: 'DRTrigger' },
+  drapplications: { apiVersion: API_VERSION, kind: 'DRApplication' },
   drplanexecutions: { apiVersion: API_VERSION, kind: 'DRPlanExecution' },
   snapshots: REVISION_TYPE,
   drreports: { apiVersion: API_VERSION, kind: 'DRReport' },
@@ -85,18 +86,18 @@ async function copyLive<T extends { metadata: ObjectMeta } = KubeObject>(
 const isOfOtherObject = ({ category, tags: [first = ''] }: RecordName, { uid }: ObjectMeta): boolean =>
   (category === 'drplans' || category === 'drplanexecutions') && UID_PATTERN.test(first) && first !== uid;
 
-/** Each readiness check writes to a plan and its snapshot. Copying that would leave two deleted keys every time. */
+/** Each readiness check writes to a plan and its snapshot, and each survey to an application. Copying that would leave two deleted keys every time. */
 function digestLastingContent(
   category: RecordCategory,
   object: { metadata: ObjectMeta; status?: object },
 ): string | undefined {
-  if (category !== 'drplans' && category !== 'snapshots') return undefined;
+  if (!['drplans', 'snapshots', 'drapplications'].includes(category)) return undefined;
   const annotations =
     category === 'snapshots'
       ? {}
       : { ...object.metadata.annotations, [CHECK_READINESS_ANNOTATION]: undefined };
   const metadata = { ...object.metadata, annotations, resourceVersion: undefined };
-  const status = { ...object.status, readiness: undefined, effectsCheck: undefined };
+  const status = { ...object.status, readiness: undefined, effectsCheck: undefined, surveyedAt: undefined };
   return sha256(canonicalJson({ ...object, metadata, status })).slice(0, 16);
 }
 

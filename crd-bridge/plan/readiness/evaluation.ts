@@ -13,7 +13,8 @@ import {
   sealedReadinessInput,
   sealedReadinessResult,
 } from '../../../workflows/plan/contract/readiness.js';
-import type { ReadinessResult } from '../../../workflows/plan/contract/readiness.js';
+import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
+import type { ReadinessInput, ReadinessResult } from '../../../workflows/plan/contract/readiness.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { readReplicationLag } from '../objectives/replication-lag.js';
 import type { RpoStatus } from '../objectives/replication-lag.js';
@@ -46,8 +47,14 @@ export interface RunningEvaluation {
 export type EvaluationState =
   | RunningEvaluation
   | { kind: 'done'; facts: ReadinessFacts }
-  /** It will have no result. */
-  | { kind: 'lost'; workflowId: string; why: string };
+  | LostEvaluation;
+
+/** It will have no result. */
+interface LostEvaluation {
+  kind: 'lost';
+  workflowId: string;
+  why: string;
+}
 
 /** Prepares a Planned run as a start would, and has a worker check its actions. */
 export async function startEvaluation(
@@ -89,17 +96,25 @@ async function prepareAndStart(
   const workflowId = deriveWorkflowId(deps, plan, { inputDigest, snapshot: located.ref.digest, startedAt });
   const run = buildIdentity(deps.cluster, snapshot, { name: executionName, account, ref: located.ref });
   const nestedKinds = listNestedKinds(snapshot, deps.caches);
-  const notAfter = new Date(startedAt + READINESS_TIMEOUT_MS).toISOString();
-  const input = { workflowId, run, notAfter, ...(nestedKinds && { nestedKinds }) };
+  await startReadinessWorkflow(deps, { workflowId, run, ...(nestedKinds && { nestedKinds }) }, startedAt);
+  return { kind: 'running', workflowId, startedAt, rpo };
+}
+
+export async function startReadinessWorkflow(
+  deps: Pick<EvaluationDeps, 'cluster' | 'sealer' | 'workflows'>,
+  request: Omit<ReadinessInput, 'notAfter' | 'seal'>,
+  startedAt: number,
+): Promise<void> {
+  const input = { ...request, notAfter: new Date(startedAt + READINESS_TIMEOUT_MS).toISOString() };
+  const { namespace, name, uid } = input.run.plan;
   await deps.workflows.start({
     type: READINESS_WORKFLOW_TYPE,
-    workflowId,
+    workflowId: input.workflowId,
     taskQueue: taskQueues(deps.cluster).worker,
     input: { ...input, seal: deps.sealer.seal('readiness', sealedReadinessInput(input)) },
-    memo: { namespace, name, uid: run.plan.uid },
+    memo: { namespace, name, uid },
     summary: `Check readiness of ${name}`.slice(0, 200),
   });
-  return { kind: 'running', workflowId, startedAt, rpo };
 }
 
 /**
@@ -134,21 +149,33 @@ function buildIdentity(
   };
 }
 
-/** Reads the state of an evaluation from Temporal. A result counts only with a worker's seal. */
 export async function pollEvaluation(
-  { workflows, sealer, kube }: Pick<EvaluationDeps, 'workflows' | 'sealer' | 'kube'>,
+  deps: Pick<EvaluationDeps, 'workflows' | 'sealer' | 'kube'>,
   evaluation: RunningEvaluation,
 ): Promise<EvaluationState> {
-  const { workflowId, startedAt, rpo } = evaluation;
-  const lost = (why: string): EvaluationState => ({ kind: 'lost', workflowId, why });
+  const state = await pollReadinessWorkflow<PreflightOutcome>(deps, evaluation);
+  if (state?.kind !== 'done') return state ?? evaluation;
+  return { kind: 'done', facts: { kind: 'tried', outcome: state.outcome, rpo: evaluation.rpo } };
+}
+
+/**
+ * Reads the state of an evaluation from Temporal. A result counts only with a worker's seal.
+ *
+ * @returns undefined while it runs
+ */
+export async function pollReadinessWorkflow<Outcome>(
+  { workflows, sealer, kube }: Pick<EvaluationDeps, 'workflows' | 'sealer' | 'kube'>,
+  { workflowId, startedAt }: Pick<RunningEvaluation, 'workflowId' | 'startedAt'>,
+): Promise<{ kind: 'done'; outcome: Outcome } | LostEvaluation | undefined> {
+  const lost = (why: string): LostEvaluation => ({ kind: 'lost', workflowId, why });
   const found = await workflows.describe(workflowId);
   if (found?.state === 'Running') {
-    if (kube.now() - startedAt < READINESS_TIMEOUT_MS) return evaluation;
+    if (kube.now() - startedAt < READINESS_TIMEOUT_MS) return undefined;
     return lost(found.failingActivity ?? found.stallCause ?? 'no worker has finished it within 15 minutes');
   }
   if (found?.state !== 'Completed') return lost('its workflow failed, was terminated or no longer exists');
-  const { outcome, seal } = ((await workflows.result(workflowId)) ?? {}) as Partial<ReadinessResult>;
+  const { outcome, seal } = ((await workflows.result(workflowId)) ?? {}) as Partial<ReadinessResult<Outcome>>;
   const verified = await sealer.verify('readiness', sealedReadinessResult(workflowId, outcome), seal);
   if (outcome === undefined || verified.kind !== 'sealed') return lost("its result has no worker's seal");
-  return { kind: 'done', facts: { kind: 'tried', outcome, rpo } };
+  return { kind: 'done', outcome };
 }

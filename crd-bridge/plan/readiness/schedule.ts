@@ -1,6 +1,7 @@
 /** Decides when a plan is evaluated (O5.4). Every replica reaches the same answer from the plan's status. */
 import { canonicalJson } from '../../../api/core/json.js';
 import { sha256 } from '../../../api/core/sha256.js';
+import { findOwningApplication } from '../../../api/plan/application/moves.js';
 import { readinessIntervalMs } from '../../../api/plan/readiness/interval.js';
 import { CHECK_READINESS_ANNOTATION } from '../../../api/plan/readiness/names.js';
 import type { DRPlan } from '../../../api/plan/types.js';
@@ -35,6 +36,7 @@ export function digestReadinessInputs(plan: DRPlan, deps: Pick<DrDeps, 'caches' 
         .map(({ name, status, reason }) => `${name}/${status}/${reason}`)
         .join() || undefined,
     owed: describeOwedByOpposite(deps.caches, plan).length || undefined,
+    moved: findOwningApplication(plan) && deps.caches.plans.get(plan.metadata.namespace, plan.spec.reversedBy?.[0] ?? '')?.status?.lastExecutionRef,
     request: readRequest(plan),
   };
   return sha256(canonicalJson(inputs)).slice(0, 16);

@@ -123,8 +123,7 @@ export async function reviewPlan(
   }
   const tooLarge = errorsOf(problems).length === 0 ? checkPlanFits(deps, plan) : undefined;
   if (tooLarge !== undefined) return forbiddenResponse(tooLarge, warningsOf(problems));
-  const unauthorized =
-    (await checkAccountUse(deps, request, plan)) ?? (await checkForeignWorkflows(deps, request, plan));
+  const unauthorized = await authorizePlan(deps, request, plan);
   const response = applyAuthorization(deps.authority.mode, unauthorized, responseForProblems(problems));
   if (!response.allowed) return response;
   if (unauthorized === undefined)
@@ -154,6 +153,14 @@ function checkPlanFits({ caches }: DefinitionDeps, plan: DRPlan): Refusal | unde
   if (missing.length > 0 || isSnapshotSmall(snapshot) || !compileRun({ snapshot }).ok) return undefined;
   return checkRunFitsPayloadLimit(snapshot);
 }
+
+/** Checks what the author of a plan needs besides the permission to write it. */
+export const authorizePlan = async (
+  deps: DefinitionDeps,
+  request: ReviewRequest,
+  plan: DRPlan,
+): Promise<Refusal | undefined> =>
+  (await checkAccountUse(deps, request, plan)) ?? checkForeignWorkflows(deps, request, plan);
 
 /** The author of a plan controls what its service account does, so they must be allowed to use that account. */
 async function checkAccountUse(

@@ -3,12 +3,13 @@ import { createOpenApi } from '../../../kube/openapi.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import type { WorkflowKind } from '../kinds/dr-workflow.js';
 import type { DrDeps } from '../types.js';
+import { checkNotOwned, reviewApplication } from '../application/review.js';
 import { reviewPlan, reviewWorkflow } from './definitions.js';
 import { reviewExecutionDeletion, reviewPlanDeletion, reviewWorkflowDeletion } from './deletions.js';
 import { reviewExecution } from './executions.js';
 import { keepWrittenFor } from './keep-written-for.js';
 import { createReviewLookups } from './lookups.js';
-import { allowedResponse } from '../../core/admission/review.js';
+import { allowedResponse, forbiddenResponse } from '../../core/admission/review.js';
 import type { ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import type { KindReview } from '../../core/controller.js';
 import { stampExecution } from './stamp.js';
@@ -26,9 +27,12 @@ export function createPlanAdmissionRules(
   const openApi = createOpenApi(kube, buildShapes);
   const definitions = { ...kinds, kube, caches, settings, log, lookups, authority, openApi };
 
-  function validate(request: ReviewRequest): Promise<ReviewResponse> | ReviewResponse {
+  async function validate(request: ReviewRequest): Promise<ReviewResponse> {
     const { kind, operation, object, oldObject } = request;
     if (kind === 'DRPolicy') return reviewPolicy(dr, request);
+    if (kind === 'DRApplication') return reviewApplication({ ...definitions, dr }, request);
+    const owned = await checkNotOwned({ dr, lookups }, request);
+    if (owned !== undefined) return forbiddenResponse(owned);
     if (operation === 'DELETE') {
       if (oldObject === undefined) return allowedResponse();
       if (kind === 'DRWorkflow') return reviewWorkflowDeletion({ dr, lookups }, oldObject);

@@ -9,6 +9,7 @@ import { mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
 import { isMissingUndo, listPassedSteps, MISSING_UNDO_RISK } from '../../../api/plan/undo/missing-undo.js';
 import { listPlacedActions } from '../../../api/plan/undo/placed-actions.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
+import { listRevertRisks } from '../application/revert.js';
 import { readLiveExecution } from '../executions.js';
 import { listSilentTargets } from '../read-back/given-up-targets.js';
 import { listBlockedReturns } from '../read-back/blocked-returns.js';
@@ -45,7 +46,8 @@ export async function checkStartRisks(
   if (isSkipAllRevert(execution.spec)) return undefined;
   if (nestingOf(execution) !== undefined) {
     const contested = target && (await listContestedUndos(deps, execution, { target, attempts, snapshot }));
-    return checkConsent(execution.spec.accept ?? [], contested ?? [], () => false);
+    const moved = target && listRevertRisks(deps, target, snapshot);
+    return checkConsent(execution.spec.accept ?? [], [...(contested ?? []), ...(moved ?? [])], () => false);
   }
   if (target !== undefined) return checkRevertRisks(deps, execution, { target, attempts, snapshot });
   const { unaccepted = [], phase } = predecessor?.status ?? {};
@@ -88,7 +90,7 @@ async function checkRevertRisks(
     (isUndoRisk(entry) || !(hasUnread || (hasTerraform && parseRisk(entry).reason === 'DestroysResource')));
   return checkConsent(
     accept,
-    [...missing, ...contested, ...silent.flat(), ...blocked, ...kept, ...earlier],
+    [...listRevertRisks(deps, target, snapshot), ...missing, ...contested, ...silent.flat(), ...blocked, ...kept, ...earlier],
     isChecked,
   );
 }

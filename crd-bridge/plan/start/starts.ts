@@ -8,6 +8,7 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunMemo } from '../../../temporal/runs.js';
 import type { StartDecision } from '../../core/kind.js';
+import { awaitMove, recordMoveStart } from '../application/start.js';
 import { awaitOwedStops } from '../catch-up/failback-wait.js';
 import { compileContinuation } from '../continuation/work.js';
 import { recordStart } from '../journal/run-records.js';
@@ -179,7 +180,8 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const held =
     (await awaitApproval(deps, execution, found)) ??
     (isHolder ? undefined : await awaitOwedStops(deps, execution, plan)) ??
-    (await awaitHolderStart(deps, execution, plan));
+    (await awaitHolderStart(deps, execution, plan)) ??
+    (isHolder ? undefined : await awaitMove(deps, execution, plan, source.target));
   if (held !== undefined) return held;
   throwIfRejected(checkLaterOppositeRun(deps.caches, execution, plan));
   if (source.target !== undefined && !isSkipAllRevert(execution.spec)) {
@@ -202,6 +204,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   await context.preemptions.takeOver(execution);
   if (execution.spec.runMode === 'Emergency')
     await context.preemptions.displace(execution, await listRunsToStop(deps, execution, plan));
+  await recordMoveStart(deps, execution, plan);
   const verdict = await recordStart(deps, prepared.toStart, snapshot);
   const latest = deps.caches.executions.get(execution.metadata.namespace, identity.name);
   if (wasWithdrawn(execution, latest)) {

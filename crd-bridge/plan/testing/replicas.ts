@@ -124,6 +124,7 @@ function createDeps(world: PlanTestWorld, temporal: Partial<DrDeps['temporal']>)
     caches: {
       workflows: createInformer<DRWorkflow>({ ...informer, kind: 'DRWorkflow' }),
       plans: createInformer<DRPlan>({ ...informer, kind: 'DRPlan' }),
+      applications: createInformer({ ...informer, kind: 'DRApplication' }),
       ...withRunGraph(
         createInformer<CachedExecution>({
           ...informer,

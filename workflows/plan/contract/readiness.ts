@@ -1,4 +1,5 @@
 /** The workflow that evaluates a plan's readiness, and its activity (O5.5). Part of the plan contract. */
+import type { SiteReading } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../contract.js';
 import type { PreflightOutcome } from './preflight.js';
 
@@ -15,15 +16,25 @@ export interface ReadinessInput {
   run: RunIdentity;
   /** The kinds of objects that each nested plan creates or waits for, by its name (O5.21). */
   nestedKinds?: Record<string, string[]>;
+  /** Set for an application: its sites are read, and no plan is checked (O13.4). */
+  survey?: SurveyRequest;
   /** RFC 3339. After this time, the bridge no longer waits for the result. */
   notAfter: string;
   /** The bridge's seal over the other fields. */
   seal?: string;
 }
 
-/** Result of `drReadiness` and of its activity. */
-export interface ReadinessResult {
-  outcome: PreflightOutcome;
+export interface SurveyRequest {
+  /** The names of their kubeconfig Secrets. */
+  sites: string[];
+  namespaces: string[];
+  exclude: string[];
+  covered: string[];
+}
+
+/** Result of `drReadiness` and of its activity. The outcome of a survey has one reading for each site. */
+export interface ReadinessResult<Outcome = PreflightOutcome | SiteReading[]> {
+  outcome: Outcome;
   /** The worker's seal over the outcome and the workflow ID. */
   seal: string;
 }
@@ -37,7 +48,7 @@ export const sealedReadinessInput = ({ seal: _, ...input }: ReadinessInput): unk
 
 export const sealedReadinessResult = (
   workflowId: string,
-  outcome: PreflightOutcome | undefined,
+  outcome: unknown,
 ): unknown => ({
   workflowId,
   outcome,

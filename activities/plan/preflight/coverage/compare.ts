@@ -9,8 +9,7 @@ import {
   nameOwner,
   nameWorkload,
   podSpecOf,
-  type Workload,
-} from '../../../../api/plan/workloads.js';
+  type Workload, withoutRegistry } from '../../../../api/plan/workloads.js';
 
 /** A step that may write at the destination, but whose writes only a run shows. */
 export interface UnknownStep {
@@ -171,9 +170,6 @@ function checkDependencies(twin: Workload, facts: CoverageFacts): Finding[] {
     },
   ];
 }
-
-/** Sites often pull from registries of their own, so only the last part of the name and the tag or digest count. */
-const withoutRegistry = (image = 'no image'): string => image.slice(image.lastIndexOf('/') + 1);
 
 function checkImages(source: Workload, twin: Workload, { destination }: CoverageFacts): Finding[] {
   const theirs = new Map(listContainers(podSpecOf(twin)).map(({ name, image }) => [name, image]));

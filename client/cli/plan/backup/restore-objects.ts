@@ -5,6 +5,7 @@
  * |---|---|---|
  * | snapshots | unreferenced snapshots, which are deleted after an hour | they are kept or recreated |
  * | cluster-scoped kinds, workflows, plans | plans without history | the history is added |
+ * | applications | applications without their inventory and active site | both are added |
  * | executions, without status | copies that never start; a bridge finishes them as `RestoredCopy` | the status is added |
  * | execution statuses | some copies as in the previous step | the status is added |
  * | prior state | reverts of some copies report missing prior state | missing Secrets are created |
@@ -13,6 +14,7 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { ANNOTATIONS, FIELD_MANAGER } from '../../../../api/core/group.js';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
+import { APPLICATION_KIND_NAME } from '../../../../api/plan/application/names.js';
 import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -38,6 +40,7 @@ import {
   withNewUids,
   restoreManagerOf,
 } from '../../../../restore/restorable.js';
+import { restoreApplicationStatus } from '../../../../restore/application-status.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
 /** Counts for one category: `made` objects were created, and `kept` objects already existed. */
@@ -86,6 +89,10 @@ export async function restoreObjects(deps: RestoreDeps): Promise<RestoreCounts[]
       ),
     );
   }
+  for await (const application of archive.objects(APPLICATION_KIND_NAME.plural))
+    await restoreApplicationStatus(deps.kube, application).catch((error: unknown) => {
+      throw restoreStoppedError(application, error);
+    });
   const copies: RestoredCopies = { uids: new Map(), withoutStatus: new Set() };
   done.push(await restoreExecutions(deps, copies));
   await restoreStatuses(deps, copies);

@@ -2,6 +2,7 @@
 export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   DRPlan: '预案',
   DRPlanExecution: '预案执行',
+  DRApplication: '应用',
   DRTrigger: '触发器',
   DRReport: '报告',
   TerraformRun: 'Terraform 运行',

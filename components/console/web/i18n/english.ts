@@ -8,6 +8,7 @@ export const lookUp = (entries: Readonly<Record<string, string>>, key: string): 
 const KINDS: Readonly<Record<string, string>> = {
   DRPlan: 'Plans',
   DRPlanExecution: 'Plan runs',
+  DRApplication: 'Applications',
   DRTrigger: 'Triggers',
   DRReport: 'Reports',
   TerraformRun: 'Terraform runs',
@@ -76,6 +77,7 @@ function toWords(name: string): string {
 const KIND_NAMES: Readonly<Record<string, string>> = {
   DRPlan: 'Plan',
   DRPlanExecution: 'Run',
+  DRApplication: 'Application',
   DRTrigger: 'Trigger',
   TerraformRun: 'Terraform run',
   DRPlacementControl: 'Placement',

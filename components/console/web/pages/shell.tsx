@@ -13,7 +13,7 @@ import { formatElapsed } from '../ui/time.js';
 import { useCurrentLinkInView } from '../ui/current-link.js';
 
 const SECTIONS = {
-  recovery: ['DRPlanExecution', 'DRPlan', 'DRTrigger', 'DRReport'],
+  recovery: ['DRPlanExecution', 'DRPlan', 'DRApplication', 'DRTrigger', 'DRReport'],
   terraform: ['TerraformRun', 'Workspace'],
   clusters: ['DRPlacementControl', 'ManagedClusterMigration'],
 } as const;

@@ -1,0 +1,89 @@
+/** What the runs of an application's plans mean for its status (O13.6). The functions are pure. */
+import { isTerminalExecution } from '../../core/phase.js';
+import { isSkipAllRevert } from '../effects/skip-all.js';
+import { isCatchUp } from '../runs/owed-steps.js';
+import { flatMapActions } from '../status-actions.js';
+import type { ActionStatus, DRPlan, DRPlanExecution, ExecutionRecord } from '../types.js';
+import { isPassive, mayHaveEffect } from '../undo/action-effect.js';
+import { applyLosses } from './losses.js';
+import { findDestination, findOtherSite } from './moves.js';
+import type { DRApplication, DRApplicationStatus } from './schema.js';
+
+/** An entry of the history of the plan that moves the application to `to`. */
+export type MoveRecord = ExecutionRecord & { to: string };
+
+/** An Approval of a move stands for work. */
+export const hasMoveEffect = (action: ActionStatus): boolean =>
+  action.type === 'Approval' ? action.phase === 'Succeeded' : !isPassive(action) && mayHaveEffect(action);
+
+export const isNewPlannedRun = ({ spec }: DRPlanExecution): boolean =>
+  spec.operationType === 'Execute' && spec.continueExecutionRef === undefined && (spec.runMode ?? 'Planned') === 'Planned';
+
+const timeOf = (time: string | undefined): number => Date.parse(time ?? '') || 0;
+
+/** The runs that status does not show to their end yet, oldest first. */
+export function listNewMoves(application: DRApplication, plans: readonly DRPlan[]): MoveRecord[] {
+  const { move } = application.status ?? {};
+  const isNew = ({ name, startTime, completionTime }: ExecutionRecord): boolean => {
+    // At first, the clusters show where the application runs, and the earlier runs of an adopted plan do not count.
+    if (move === undefined)
+      return completionTime === undefined || timeOf(completionTime) >= timeOf(application.metadata.creationTimestamp);
+    const later = timeOf(startTime) - timeOf(move.startTime);
+    return later > 0 || (later === 0 && name === move.execution && move.running === true);
+  };
+  return plans
+    .flatMap(({ metadata, status }) => {
+      const to = findDestination(application, metadata.name);
+      return to === undefined ? [] : (status?.executionHistory ?? []).filter(isNew).map((record) => ({ ...record, to }));
+    })
+    .sort((a, b) => timeOf(a.startTime) - timeOf(b.startTime));
+}
+
+/** From the start of a run to the next survey, nothing is known of the sites. */
+export const forgetSurvey = (status: DRApplicationStatus): DRApplicationStatus => ({
+  ...status,
+  surveyedAt: undefined,
+  held: undefined,
+  sites: status.sites?.map(({ name, server }) => ({ name, state: 'Unknown', server })),
+});
+
+/** @param run the whole execution, unless it has been deleted */
+export function recordMove(application: DRApplication, record: MoveRecord, run: DRPlanExecution | undefined): DRApplicationStatus {
+  const { status = {} } = application;
+  const { inventory, held, surveyedAt } = status;
+  const isPlanned = run !== undefined && isNewPlannedRun(run);
+  const { phase } = run?.status ?? (run === undefined ? record : {});
+  const running = !isTerminalExecution(phase);
+  // The end of a run that this one preempts is never recorded.
+  const wasUnfinished = status.move?.unfinished === true || (status.move?.running === true && status.move.execution !== record.name);
+  const { activeSite = status.activeSite, unfinished = wasUnfinished } = judgeRun(application, record, run, phase);
+  return {
+    ...forgetSurvey(status),
+    ...(isPlanned && inventory && held && {
+      inventory: { ...inventory, ...applyLosses(inventory, held), takenAt: surveyedAt ?? inventory.takenAt },
+    }),
+    activeSite,
+    move: { execution: record.name, startTime: record.startTime, running: running || undefined, unfinished: unfinished || undefined },
+  };
+}
+
+/** A field that is absent stays as it was. */
+function judgeRun(
+  application: DRApplication,
+  { to, operationType }: MoveRecord,
+  run: DRPlanExecution | undefined,
+  phase: string | undefined,
+): { activeSite?: string | undefined; unfinished?: boolean | undefined } {
+  // A catch-up only stops the site that a finished move has left.
+  if (isCatchUp(run?.status)) return {};
+  const isRevert = operationType === 'Revert';
+  if (phase === 'Succeeded') {
+    if (isRevert && run !== undefined && isSkipAllRevert(run.spec)) return { unfinished: false };
+    return { activeSite: isRevert ? findOtherSite(application, to) : to, unfinished: false };
+  }
+  const stages = flatMapActions(run?.status?.stageStatuses ?? [], (action, _, { name }) => (hasMoveEffect(action) ? name : []));
+  return {
+    activeSite: !isRevert && stages.some((name) => name === 'data' || name === 'start') ? to : undefined,
+    unfinished: (isTerminalExecution(phase) && (run === undefined || stages.length > 0)) || undefined,
+  };
+}

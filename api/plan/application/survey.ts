@@ -1,0 +1,133 @@
+/** Records a survey of both sites in an application's status (O13.4, O13.5). The functions are pure. */
+import { canonicalJson } from '../../core/json.js';
+import { countOf, truncateWithEllipsis } from '../../core/text.js';
+import { withoutRegistry } from '../workloads.js';
+import { MAX_INVENTORY_ITEMS, type InventoryContents, type SiteSurvey } from './inventory.js';
+import { applyLosses, extendInventory, indexItems, isLive, mergeInventory, STARTED_LISTS } from './losses.js';
+import { MAX_GAPS, type DRApplicationStatus, type SiteGap, type SiteStatus } from './schema.js';
+
+export type SiteReading =
+  | { site: string; server: string; survey: SiteSurvey }
+  | { site: string; state: 'Silent' | 'Unreadable'; message: string };
+
+export interface SurveyResult {
+  readings: readonly SiteReading[];
+  /** RFC 3339. */
+  startedAt: string;
+  /** The site that a waiting Planned run leaves. It gives the inventory if the active site cannot. */
+  source?: string | undefined;
+  /** A standby installation learns of no move, so it takes the active site from the clusters. */
+  isStandby?: boolean;
+}
+
+/** With one of these gaps, a survey does not show all that a site has. */
+export const INCOMPLETE_REASONS: readonly string[] = ['SiteUnreachable', 'NotListable', 'MissingNamespace'];
+const MAX_MESSAGE_CHARACTERS = 1000;
+
+const readWhole = (reading: SiteReading | undefined): InventoryContents | undefined =>
+  reading !== undefined && 'survey' in reading && !reading.survey.gaps.some(({ reason }) => INCOMPLETE_REASONS.includes(reason))
+    ? reading.survey.contents
+    : undefined;
+
+function findState(reading: SiteReading): SiteStatus['state'] {
+  if ('state' in reading) return reading.state;
+  const { running, gaps } = reading.survey;
+  if (running.length > 0) return 'Running';
+  return gaps.some(({ reason }) => reason === 'NotListable') ? 'Unreadable' : 'Stopped';
+}
+
+export function recordSurvey(status: DRApplicationStatus, result: SurveyResult): DRApplicationStatus {
+  const { readings, startedAt } = result;
+  const sites = readings.map((reading): SiteStatus => {
+    const [before, state] = [status.sites?.find(({ name }) => name === reading.site), findState(reading)];
+    // Only a site that the account can read counts as claimed.
+    const server = 'server' in reading && readWhole(reading) !== undefined ? reading.server : before?.server;
+    return { name: reading.site, state, since: before?.state === state ? before.since : startedAt, server };
+  });
+  const running = sites.filter(({ state }) => state === 'Running').map(({ name }) => name);
+  const alone = running.length === 1 ? running[0] : undefined;
+  // A site that cannot be read may be the one that matters.
+  const proven = sites.some(({ state }) => state === 'Stopped') ? alone : undefined;
+  const activeSite = result.isStandby === true ? (proven ?? status.activeSite) : (status.activeSite ?? proven);
+  const source = [activeSite ?? alone, result.source].find((site) => site !== undefined && running.includes(site));
+  const updated = updateInventory(status, readings, source, startedAt);
+  const isTooLarge = STARTED_LISTS.some((list) => (updated.inventory?.[list].length ?? 0) > MAX_INVENTORY_ITEMS);
+  const next = { ...status, ...(isTooLarge ? {} : updated), activeSite, sites, surveyedAt: startedAt };
+  const gaps = [
+    ...readings.flatMap((reading) => listSiteGaps(reading, status.gaps ?? [])),
+    ...(isTooLarge ? [TOO_LARGE] : []),
+    ...readings.flatMap((reading) => listTwinGaps(next, reading, readWhole(readings.find(({ site }) => site === source)))),
+  ];
+  return { ...next, gaps: gaps.length === 0 ? undefined : limitGaps(gaps) };
+}
+
+const TOO_LARGE: SiteGap = {
+  reason: 'TooManyObjects',
+  subject: 'inventory',
+  message: `the inventory holds at most ${MAX_INVENTORY_ITEMS} workloads, CronJobs and autoscalers each; split the application`,
+};
+
+function updateInventory(
+  status: DRApplicationStatus,
+  readings: readonly SiteReading[],
+  source: string | undefined,
+  now: string,
+): Pick<DRApplicationStatus, 'inventory' | 'held'> {
+  const { inventory, move } = status;
+  const active = readWhole(readings.find(({ site }) => site === source));
+  // Losses that no survey confirms must neither age nor reach a Planned run.
+  if (source === undefined || active === undefined) return { inventory, held: undefined };
+  const isSame = (contents: InventoryContents, site: string): boolean =>
+    canonicalJson({ ...contents, site }) === canonicalJson({ ...inventory, takenAt: undefined });
+  const record = (contents: InventoryContents, site: string): DRApplicationStatus['inventory'] =>
+    isSame(contents, site) ? inventory : { ...contents, site, takenAt: now };
+  if (move?.unfinished === true)
+    return { inventory: inventory && record(extendInventory(inventory, active), inventory.site), held: undefined };
+  const other = readWhole(readings.find(({ site }) => site !== source));
+  // No run reads these two lists.
+  const [claims, entryPoints] = [active.claims.slice(0, MAX_INVENTORY_ITEMS), active.entryPoints.slice(0, MAX_INVENTORY_ITEMS)];
+  const { contents, held } = mergeInventory(status, { active: { ...active, claims, entryPoints }, other }, now);
+  return { inventory: record(contents, source), held: held.length === 0 ? undefined : held };
+}
+
+/** An outage closes no gap, and it is when the gaps matter. */
+function listSiteGaps(reading: SiteReading, before: readonly SiteGap[]): SiteGap[] {
+  const { site } = reading;
+  if ('survey' in reading) return reading.survey.gaps.map((gap) => ({ ...gap, site, message: `${site}: ${gap.message}` }));
+  const reason = 'SiteUnreachable';
+  const message = `${site} ${reading.state === 'Silent' ? 'does not answer' : 'cannot be read'}: ${reading.message}`;
+  return [{ reason, subject: site, site, message }, ...before.filter((gap) => gap.site === site && gap.reason !== reason)];
+}
+
+/** @param source what the site that gives the inventory has now */
+function listTwinGaps(
+  { inventory, held = [] }: DRApplicationStatus,
+  reading: SiteReading,
+  source: InventoryContents | undefined,
+): SiteGap[] {
+  const [{ site }, contents] = [reading, readWhole(reading)];
+  if (inventory === undefined || contents === undefined) return [];
+  const [twins, current] = [indexItems(contents), source && indexItems(source)];
+  const formatImages = (item: object | undefined): string =>
+    item !== undefined && 'images' in item ? (item.images as string[]).map(withoutRegistry).sort().join(', ') : '';
+  return [...indexItems(applyLosses(inventory, held))].flatMap(([subject, item]): SiteGap[] => {
+    if (!isLive(item) || contents === source) return [];
+    const twin = twins.get(subject);
+    if (twin === undefined)
+      return [{ reason: 'TwinMissing', subject, site, message: `${site} lacks ${subject}; deploy it there, stopped, or add it to spec.exclude` }];
+    // Only two readings of the same moment show that a release has missed a site.
+    const [wanted, found] = [formatImages(current?.get(subject)), formatImages(twin)];
+    if (wanted === '' || wanted === found) return [];
+    return [{ reason: 'OtherImage', subject, site, message: `${site} has ${found} for ${subject}, not ${wanted}; deploy the same release to both sites` }];
+  });
+}
+
+/** The last gap stands for the rest, so that accepting the listed ones never passes those that are not. */
+function limitGaps(gaps: readonly SiteGap[]): SiteGap[] {
+  const sorted = gaps
+    .map((gap) => ({ ...gap, message: truncateWithEllipsis(gap.message, MAX_MESSAGE_CHARACTERS) }))
+    .sort((a, b) => Number(INCOMPLETE_REASONS.includes(b.reason)) - Number(INCOMPLETE_REASONS.includes(a.reason)));
+  if (sorted.length <= MAX_GAPS) return sorted;
+  const message = `${countOf(sorted.length - MAX_GAPS + 1, 'further gap')} cannot be listed until these are fixed`;
+  return [...sorted.slice(0, MAX_GAPS - 1), { reason: 'HasGaps', subject: 'further-gaps', message }];
+}

@@ -1,0 +1,75 @@
+import type { Problem } from '../../core/problem.js';
+import { error, formatFieldValue, readSpec } from '../../core/schemas/fields.js';
+import { checkApprovers } from '../actions/approval.js';
+import { OBJECT_ENTRY } from '../actions/workloads.js';
+import { checkName, checkUnique, MAX_NAME_LENGTH } from '../validate/names.js';
+import { validatePlan } from '../validate/plan.js';
+import { SITE_PARAMETERS } from './moves.js';
+import { APPLICATION_KIND_NAME } from './names.js';
+import { buildMoveDefinitions, listStepEntries } from './plans.js';
+import { applicationSpecSchema, type DRApplication, type DRApplicationSpec } from './schema.js';
+
+/** The fields that a plan gets as they are, so that its problems have the same paths. */
+const PASSED_ON = /^spec\.(serviceAccountName|objectives|notifications|report)\b/;
+
+/** Validates a DRApplication without the workflows that it names (O13.1). Accepts any value. */
+export function validateApplication(object: unknown): Problem[] {
+  const read = readSpec(applicationSpecSchema, object, APPLICATION_KIND_NAME.kind);
+  if (!read.ok) return read.problems;
+  const spec = read.value;
+  const { name = '', namespace } = (object as Partial<DRApplication>).metadata ?? {};
+  const toNamed = (names: string[]): { name: string }[] => names.map((one) => ({ name: one }));
+  const problems = [
+    ...(name === '' || name.length > MAX_NAME_LENGTH.label
+      ? [error('metadata.name', 'InvalidName', 'must be a fixed name of at most 63 characters, because the plans have it as a label')]
+      : []),
+    ...spec.sites.flatMap((site, index) =>
+      site.includes('{') || site.includes('$')
+        ? error(`spec.sites[${index}]`, 'InvalidName', 'cannot have a placeholder; name a Secret')
+        : checkName(site, `spec.sites[${index}]`, 'subdomain'),
+    ),
+    ...checkUnique(toNamed(spec.sites), 'spec.sites', 'site'),
+    ...checkUnique(toNamed(spec.namespaces), 'spec.namespaces', 'namespace'),
+    ...checkObjectList(spec.exclude ?? [], 'spec.exclude', spec),
+    ...checkEntries(spec),
+  ];
+  if (problems.length > 0) return problems;
+  const { plans, workflows } = buildMoveDefinitions({ metadata: { name, namespace }, spec });
+  return validatePlan(plans[0], (_, used) => workflows.find(({ metadata }) => metadata.name === used)).filter(
+    ({ path }) => PASSED_ON.test(path),
+  );
+}
+
+const checkObjectList = (entries: readonly string[], path: string, { namespaces }: DRApplicationSpec): Problem[] =>
+  entries.flatMap((entry, index) => {
+    const [, namespace] = OBJECT_ENTRY.exec(entry) ?? [undefined, '/'];
+    if (namespace === undefined || namespaces.includes(namespace.slice(0, -1))) return [];
+    const rule = 'must be Kind/name, such as StatefulSet/db, or namespace/Kind/name with one of spec.namespaces';
+    return error(`${path}[${index}]`, 'InvalidField', `is ${formatFieldValue(entry)}; ${rule}`);
+  });
+
+function checkEntries(spec: DRApplicationSpec): Problem[] {
+  const problems: Problem[] = [];
+  for (const list of ['data', 'traffic'] as const) {
+    problems.push(...checkUnique(spec[list] ?? [], `spec.${list}`, 'entry'));
+    for (const [index, { workflowRef, params = [] }] of (spec[list] ?? []).entries()) {
+      const path = `spec.${list}[${index}].params`;
+      if (workflowRef === undefined && params.length > 0)
+        problems.push(error(path, 'InvalidField', 'has no workflow to go to; set workflowRef'));
+      if (params.some(({ name }) => SITE_PARAMETERS.includes(name)))
+        problems.push(error(path, 'InvalidField', 'sets from or to, which the direction of a move decides; remove it'));
+    }
+  }
+  for (const [index, { covers, disposable, workflowRef }] of (spec.data ?? []).entries()) {
+    problems.push(...checkObjectList(covers, `spec.data[${index}].covers`, spec));
+    if (disposable === true && workflowRef !== undefined)
+      problems.push(error(`spec.data[${index}].disposable`, 'InvalidField', 'would leave the workflow out; remove one of the two'));
+  }
+  const entries = Object.values(listStepEntries(spec)).flat();
+  if (entries.every(({ workflowRef }) => workflowRef !== undefined)) return problems;
+  if (spec.approvers !== undefined)
+    return [...problems, ...checkApprovers({ approvers: spec.approvers, excludeRequester: false }, 'spec')];
+  const message =
+    'is missing, and a person must confirm the data or the traffic that has no workflow; name users or groups, or set "traffic: []" if there is no traffic to switch';
+  return [...problems, error('spec.approvers', 'InvalidField', message)];
+}

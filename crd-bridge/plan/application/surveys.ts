@@ -1,0 +1,149 @@
+/**
+ * Has a worker read the sites of an application when that is due (O13.4). A crash loses nothing: the survey stays due, and
+ * the next attempt finds the same workflow or starts another.
+ */
+import { canonicalJson } from '../../../api/core/json.js';
+import { FAILURE_EVENT } from '../../../api/core/warning.js';
+import { findDestination, findOtherSite } from '../../../api/plan/application/moves.js';
+import { buildSurveyScope } from '../../../api/plan/application/plans.js';
+import { SURVEY_INTERVAL_MS } from '../../../api/plan/application/ready.js';
+import { isNewPlannedRun } from '../../../api/plan/application/runs.js';
+import type { DRApplication } from '../../../api/plan/application/schema.js';
+import { recordSurvey } from '../../../api/plan/application/survey.js';
+import type { DRPlanExecution, SiteReading } from '../../../api/plan/types.js';
+import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import { keyOf, refOf } from '../../core/object-ref.js';
+import { findCondition } from '../../core/status/conditions.js';
+import { isStandby } from '../journal/standby.js';
+import { pollReadinessWorkflow, startReadinessWorkflow, type EvaluationDeps } from '../readiness/evaluation.js';
+import { createEvaluationSlots } from '../readiness/slots.js';
+import type { DrDeps } from '../types.js';
+import { listOwnedPlans } from './owned.js';
+import { findEarliestSurvey, isSurveyFresh, WAITING_FOR_SURVEY } from './start.js';
+
+export type SurveyDeps = EvaluationDeps & Pick<DrDeps, 'events' | 'journal' | 'writer'>;
+
+export interface Surveys {
+  /** Starts or polls a survey. Returns the milliseconds until it should be called again. */
+  advance(application: DRApplication): Promise<number>;
+  forget(key: string): void;
+}
+
+/** Times are Unix milliseconds. */
+interface Attempt {
+  version: string;
+  workflowId: string;
+  startedAt: number;
+  /** The UID of the execution that waits for it. */
+  wantedBy: string | undefined;
+  /** Set if it was lost. */
+  notBefore?: number;
+}
+
+const MAX_SURVEYS = 8;
+const POLL_MS = { min: 250, max: 2000 };
+/** Replicas share a survey that they start within this period. */
+const PERIOD_MS = 30_000;
+
+/** A survey is obsolete once the spec has changed, a move has begun or another survey is recorded. */
+const versionOf = ({ metadata, status }: DRApplication): string =>
+  canonicalJson([metadata.uid, metadata.generation, status?.move, status?.surveyedAt]);
+
+export function createSurveys(deps: SurveyDeps, enqueue: (key: string) => void): Surveys {
+  const attempts = new Map<string, Attempt>();
+  const slots = createEvaluationSlots(MAX_SURVEYS, enqueue);
+
+  function forget(key: string): void {
+    attempts.delete(key);
+    slots.release(key);
+  }
+
+  async function advance(application: DRApplication, key: string): Promise<number> {
+    const [now, version] = [deps.kube.now(), versionOf(application)];
+    const waiting = findWaitingRun(deps, application);
+    let attempt = attempts.get(key);
+    // A run does not wait for a survey that began too early for it.
+    const isTooEarly = waiting !== undefined && attempt?.wantedBy === undefined;
+    if (attempt?.version !== version || isTooEarly || now >= (attempt.notBefore ?? Infinity)) {
+      const due = waiting === undefined ? findDueTime(deps, application) : findEarliestSurvey(waiting);
+      if (due > now || application.status?.move?.running === true) {
+        forget(key);
+        return due > now ? due - now : Infinity;
+      }
+      attempts.delete(key);
+      if (waiting === undefined && !slots.acquire(key)) return Infinity;
+      attempt = await startSurvey(deps, application, { version, startedAt: now, wantedBy: waiting?.metadata.uid });
+      attempts.set(key, attempt);
+    }
+    if (attempt.notBefore !== undefined) return attempt.notBefore - now;
+    const state = await pollReadinessWorkflow<SiteReading[]>(deps, attempt);
+    if (state === undefined) return Math.min(POLL_MS.max, Math.max(POLL_MS.min, (now - attempt.startedAt) / 2));
+    slots.release(key);
+    if (state.kind === 'lost') {
+      const message = `survey "${state.workflowId}" has no result: ${state.why}; it is repeated`;
+      deps.events.record(application, { type: FAILURE_EVENT, reason: 'ReadinessNotEvaluated', action: 'Check', message, key: version });
+      attempt.notBefore = now + PERIOD_MS;
+      return PERIOD_MS;
+    }
+    const to = waiting && isNewPlannedRun(waiting) ? findDestination(application, waiting.spec.planRef) : undefined;
+    const result = {
+      readings: state.outcome,
+      startedAt: new Date(attempt.startedAt).toISOString(),
+      source: to && findOtherSite(application, to),
+      isStandby: isStandby(deps),
+    };
+    await deps.writer.status(deps.caches.applications, refOf(application), (current) =>
+      versionOf(current) === version ? recordSurvey(current.status ?? {}, result) : undefined,
+    );
+    forget(key);
+    return POLL_MS.max;
+  }
+
+  return {
+    forget,
+    advance: (application) =>
+      advance(application, keyOf(application)).catch((error: unknown) => {
+        // An application that keeps failing must not hold a slot while it backs off.
+        forget(keyOf(application));
+        throw error;
+      }),
+  };
+}
+
+const findWaitingRun = (deps: SurveyDeps, application: DRApplication): DRPlanExecution | undefined =>
+  listOwnedPlans(deps, application)
+    .flatMap(({ metadata }) => deps.caches.graph.openOfPlan(metadata.namespace, metadata.name))
+    .filter(({ status }) => findCondition(status?.conditions, 'Progressing')?.reason === WAITING_FOR_SURVEY)
+    .find((run) => !isSurveyFresh(application, run, deps.kube.now()));
+
+/** A request for the readiness of a plan, as from `drover ready --now`, also reads the sites again. */
+function findDueTime(deps: SurveyDeps, application: DRApplication): number {
+  const surveyedAt = Date.parse(application.status?.surveyedAt ?? '') || 0;
+  const checkedAt = listOwnedPlans(deps, application).map(({ status }) => Date.parse(status?.readiness?.evaluatedAt ?? ''));
+  return Math.min(surveyedAt + SURVEY_INTERVAL_MS, ...checkedAt.filter((time) => time > surveyedAt));
+}
+
+async function startSurvey(
+  deps: SurveyDeps,
+  { metadata: { name, namespace = 'default', uid = '' }, spec }: DRApplication,
+  attempt: Omit<Attempt, 'workflowId'>,
+): Promise<Attempt> {
+  const { cluster, sealer, settings } = deps;
+  const { startedAt, version, wantedBy } = attempt;
+  // Only a holder of the keyring can predict the ID.
+  const [digits] = sealer.digits({ version, wantedBy, period: Math.floor(startedAt / PERIOD_MS) });
+  const workflowId = `dr-readiness/${cluster}/${namespace}/${name}/${digits}`;
+  const run: RunIdentity = {
+    cluster,
+    namespace,
+    name,
+    uid,
+    plan: { name, namespace, uid },
+    operation: 'Execute',
+    runMode: 'Planned',
+    serviceAccountName: spec.serviceAccountName ?? settings.defaultServiceAccount,
+    snapshot: { name: '', digest: '', namespace },
+  };
+  await startReadinessWorkflow(deps, { workflowId, run, survey: { sites: spec.sites, ...buildSurveyScope(spec) } }, startedAt);
+  return { ...attempt, workflowId };
+}
