@@ -23,7 +23,8 @@ export function mergeApplicationStatus(
   const hasLaterMove = timeOf(archived.move?.startTime) > timeOf(current.move?.startTime);
   // The first inventory of a new copy may have recorded the disaster.
   const isEstablished = now - timeOf(metadata.creationTimestamp) >= HOLD_MS;
-  const hasOwnInventory = isEstablished && timeOf(current.inventory?.takenAt) >= timeOf(archived.inventory?.takenAt);
+  const hasOwnInventory =
+    isEstablished && timeOf(current.inventory?.takenAt) >= timeOf(archived.inventory?.takenAt);
   const merged = {
     ...current,
     activeSite: hasLaterMove ? archived.activeSite : (current.activeSite ?? archived.activeSite),
@@ -39,7 +40,11 @@ export async function restoreApplicationStatus(kube: KubeClient, archived: KubeO
   for (;;) {
     const current = await kube.get<DRApplication>(key);
     if (current === undefined) return;
-    const status = mergeApplicationStatus(current, (archived as unknown as DRApplication).status ?? {}, kube.now());
+    const status = mergeApplicationStatus(
+      current,
+      (archived as unknown as DRApplication).status ?? {},
+      kube.now(),
+    );
     if (status === undefined) return;
     const operations = [
       { op: 'replace', path: '/metadata/resourceVersion', value: current.metadata.resourceVersion },

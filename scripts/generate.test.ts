@@ -12,9 +12,15 @@ import type { StructuralSchema } from '../api/core/schemas/structural.js';
 
 const IAC = ['workspaces', 'terraformruns', 'runtasks', 'runtriggers', 'notificationtargets'];
 const CHART = [
-  ...['drworkflows', 'drplans', 'drplanexecutions', 'drpolicies', 'drreports', 'drtriggers'].map(
-    (plural) => `files/crds/dr.bkbcs.tencent.com_${plural}.yaml`,
-  ),
+  ...[
+    'drworkflows',
+    'drplans',
+    'drplanexecutions',
+    'drpolicies',
+    'drreports',
+    'drtriggers',
+    'drapplications',
+  ].map((plural) => `files/crds/dr.bkbcs.tencent.com_${plural}.yaml`),
   ...IAC.map((plural) => `files/crds/iac.drover.dev_${plural}.yaml`),
   'files/oceanbase/crds.yaml',
   ...['overview', 'run', 'capacity'].map((name) => `files/dashboards/drover-${name}.json`),
@@ -78,6 +84,7 @@ describe('generated files', () => {
       'deploy/crds/dr.bkbcs.tencent.com_drpolicies.yaml',
       'deploy/crds/dr.bkbcs.tencent.com_drreports.yaml',
       'deploy/crds/dr.bkbcs.tencent.com_drtriggers.yaml',
+      'deploy/crds/dr.bkbcs.tencent.com_drapplications.yaml',
       ...IAC.map((plural) => `deploy/crds/iac.drover.dev_${plural}.yaml`),
       'docs/reference/fields.md',
       'docs/reference/oceanbase-fields.md',

@@ -8,7 +8,11 @@ import { DroverError } from './errors.js';
 import { createExecution } from './requests.js';
 import type { Application, CallOptions, CreateOptions, Execution } from './types.js';
 
-async function readApplication({ kube, namespace }: Connection, name: string, options: CallOptions): Promise<DRApplication> {
+async function readApplication(
+  { kube, namespace }: Connection,
+  name: string,
+  options: CallOptions,
+): Promise<DRApplication> {
   if (!name) throw new DroverError('Invalid', 'the name of the application is empty; pass a name');
   const what = `application ${namespace}/${name}`;
   const found = await runCall(`the read of ${what}`, options, (call) =>
@@ -18,7 +22,11 @@ async function readApplication({ kube, namespace }: Connection, name: string, op
   return found;
 }
 
-export async function getApplication(connection: Connection, name: string, options: CallOptions = {}): Promise<Application> {
+export async function getApplication(
+  connection: Connection,
+  name: string,
+  options: CallOptions = {},
+): Promise<Application> {
   const application = await readApplication(connection, name, options);
   const { metadata, spec, status = {} } = application;
   const ready = status.conditions?.find(({ type }) => type === 'Ready');

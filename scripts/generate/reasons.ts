@@ -19,7 +19,7 @@ export function renderReasonsPage(): string {
     '',
     '# Reasons of DR plans',
     '',
-    'This page lists the reasons in the status of executions, plans and triggers. `drover explain NAME` prints the entries that',
+    'This page lists the reasons in the status of executions, plans, triggers and applications. `drover explain NAME` prints the entries that',
     'apply to one object. Reasons are stable and safe to use in scripts. The message next to a reason has the details, and can change.',
     '',
     ...sections,

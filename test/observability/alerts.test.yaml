@@ -439,7 +439,13 @@ tests:
         values: '1x60'
       - series: 'drover_bridge_plans_by_catch_up{status="Unknown", reason="TargetSilent", instance="b1"}'
         values: '1x60'
+      - series: 'drover_bridge_applications_by_readiness{status="Unknown", reason="Moving", instance="b1"}'
+        values: '1x60'
+      - series: 'drover_bridge_applications_by_readiness{status="False", reason="HasGaps", instance="b1"}'
+        values: '0x34 1x5 0x20'
     alert_rule_test:
+      - { alertname: DroverApplicationNotReady, eval_time: 40m }
+      - { alertname: DroverApplicationUnknown, eval_time: 40m }
       - { alertname: DroverOldSiteNotStopped, eval_time: 40m }
       - { alertname: DroverRecoveryNotInEffect, eval_time: 40m }
       - { alertname: DroverPlanNotReady, eval_time: 40m }
@@ -466,7 +472,27 @@ tests:
         values: '2x60'
       - series: 'drover_bridge_plans_by_catch_up{status="False", reason="NewSiteNotProven", instance="b1"}'
         values: '1x60'
+      - series: 'drover_bridge_applications_by_readiness{status="False", reason="RunsOnBoth", instance="b1"}'
+        values: '1x60'
+      - series: 'drover_bridge_applications_by_readiness{status="Unknown", reason="Stale", instance="b1"}'
+        values: '2x60'
     alert_rule_test:
+      - alertname: DroverApplicationNotReady
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: critical, reason: RunsOnBoth }
+            exp_annotations:
+              summary: 'An application is not ready for a failover: RunsOnBoth'
+              description: This concerns 1 of the applications. The Ready condition of each has the cause and the fix.
+              runbook_url: docs/operate/runbooks.md#droverapplicationnotready
+      - alertname: DroverApplicationUnknown
+        eval_time: 31m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: The readiness of an application is unknown
+              description: There is no recent survey or check for 2 of the applications, so a failover may use an old inventory.
+              runbook_url: docs/operate/runbooks.md#droverapplicationunknown
       - alertname: DroverOldSiteNotStopped
         eval_time: 2m
         exp_alerts:

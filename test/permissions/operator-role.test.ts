@@ -247,9 +247,15 @@ it('has no access to Secrets, other identities, state or other namespaces, and c
     [['impersonate', 'create'], ['/serviceaccounts', '/serviceaccounts/token'], { name: 'dr' }],
     [
       write,
-      ['drplans', 'drplans/status', 'drworkflows', 'drtriggers', 'drreports', 'drplanexecutions/status'].map(
-        (name) => `${GROUP}/${name}`,
-      ),
+      [
+        'drplans',
+        'drplans/status',
+        'drworkflows',
+        'drtriggers',
+        'drapplications',
+        'drreports',
+        'drplanexecutions/status',
+      ].map((name) => `${GROUP}/${name}`),
     ],
     [write, ['/events', 'iac.drover.dev/workspaces']],
     [read, ['/secrets', '/configmaps', '/events', 'apps/deployments', `${GROUP}/drplans`], system],

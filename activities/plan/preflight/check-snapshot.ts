@@ -99,7 +99,10 @@ export const checkSnapshotRisks = (
     return options && checkRisks(options);
   });
 
-export async function monitorCheck<T>(timeoutMs: number, check: (signal: AbortSignal) => Promise<T>): Promise<T> {
+export async function monitorCheck<T>(
+  timeoutMs: number,
+  check: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
   const monitor = startAttemptMonitor({
     timeoutMs,
     details: () => undefined,

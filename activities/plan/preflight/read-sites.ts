@@ -14,20 +14,30 @@ const SITE_LIMIT_MS = 30_000;
 
 const unreadable = (site: string, message: string): SiteReading => ({ site, state: 'Unreadable', message });
 
-export function createSiteReader(deps: SnapshotCheckDeps): (run: RunIdentity, request: SurveyRequest) => Promise<SiteReading[]> {
+export function createSiteReader(
+  deps: SnapshotCheckDeps,
+): (run: RunIdentity, request: SurveyRequest) => Promise<SiteReading[]> {
   const connector = createTargetConnector(deps.egress);
   return (run, { sites, ...scope }) =>
     monitorCheck(2 * SITE_LIMIT_MS, async (signal) => {
       const account = await openPlanAccount(run, signal, deps);
       if ('reason' in account) return sites.map((site) => unreadable(site, account.message));
-      const names = { params: {}, planName: run.plan.name, executionName: '', operation: 'Execute', outputs: {} };
+      const names = {
+        params: {},
+        planName: run.plan.name,
+        executionName: '',
+        operation: 'Execute',
+        outputs: {},
+      };
       const reader = { kube: account.kube, namespace: run.namespace, signal };
       const read = async (site: string): Promise<SiteReading> => {
-        const opened = await connector.open({ kubeconfigSecretRef: { name: site } }, names, reader).catch((error: unknown) => {
-          // An outage of Drover's own API server shows nothing about the site, so the activity is retried.
-          if (!(error instanceof KubeError) || isRetryable(error)) throw error;
-          return { kind: 'failed', message: error.message } as const;
-        });
+        const opened = await connector
+          .open({ kubeconfigSecretRef: { name: site } }, names, reader)
+          .catch((error: unknown) => {
+            // An outage of Drover's own API server shows nothing about the site, so the activity is retried.
+            if (!(error instanceof KubeError) || isRetryable(error)) throw error;
+            return { kind: 'failed', message: error.message } as const;
+          });
         if ('kind' in opened) return unreadable(site, opened.message);
         const { kube, server } = opened;
         const refused = account.policy.refuseCluster(server.hostname, Number(server.port) || 443);
@@ -37,7 +47,8 @@ export function createSiteReader(deps: SnapshotCheckDeps): (run: RunIdentity, re
             (survey) => ({ site, server: kube.server, survey }),
             (error: unknown): SiteReading => {
               if (!(error instanceof KubeError) && !bounded.aborted) throw error;
-              const isSilent = bounded.aborted || (error instanceof KubeError && (error.code === 0 || error.code >= 500));
+              const isSilent =
+                bounded.aborted || (error instanceof KubeError && (error.code === 0 || error.code >= 500));
               return { site, state: isSilent ? 'Silent' : 'Unreadable', message: errorMessage(error) };
             },
           ),
@@ -46,6 +57,8 @@ export function createSiteReader(deps: SnapshotCheckDeps): (run: RunIdentity, re
       const readings = await Promise.all(sites.map(read));
       const [first, second] = readings.flatMap((one) => ('server' in one ? one.server : []));
       if (first === undefined || first !== second) return readings;
-      return sites.map((site) => unreadable(site, `both Secrets lead to ${first}; join one of them again, from the right context`));
+      return sites.map((site) =>
+        unreadable(site, `both Secrets lead to ${first}; join one of them again, from the right context`),
+      );
     });
 }

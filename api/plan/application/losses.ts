@@ -9,7 +9,8 @@ export const HOLD_MS = 3_600_000;
 export const STARTED_LISTS = ['workloads', 'cronJobs', 'autoscalers'] as const;
 type Item = InventoryContents[(typeof STARTED_LISTS)[number]][number];
 
-const subjectOf = (item: Item): string => `${item.namespace}/${'kind' in item ? item.kind : 'CronJob'}/${item.name}`;
+const subjectOf = (item: Item): string =>
+  `${item.namespace}/${'kind' in item ? item.kind : 'CronJob'}/${item.name}`;
 
 /** By `namespace/Kind/name`. */
 export const indexItems = (contents: InventoryContents): Map<string, Item> =>
@@ -50,7 +51,11 @@ export function mergeInventory(
   { active, other }: { active: InventoryContents; other: InventoryContents | undefined },
   now: string,
 ): { contents: InventoryContents; held: HeldChange[] } {
-  const [before, items, twins] = [indexItems(known.inventory ?? active), indexItems(active), other && indexItems(other)];
+  const [before, items, twins] = [
+    indexItems(known.inventory ?? active),
+    indexItems(active),
+    other && indexItems(other),
+  ];
   const hasSurvivors = [...before].some(([subject, item]) => isLive(item) && isLive(items.get(subject)));
   const earlier = new Map(known.held?.map((one) => [one.subject, one]));
   const held: HeldChange[] = [];
@@ -58,12 +63,18 @@ export function mergeInventory(
     const current = items.get(subject);
     const change = findLoss(item, current);
     // A release removes a workload from both sites.
-    if (change === undefined || (change === 'Deleted' && hasSurvivors && twins?.has(subject) === false)) continue;
+    if (change === undefined || (change === 'Deleted' && hasSurvivors && twins?.has(subject) === false))
+      continue;
     const seen = earlier.get(subject);
     const since = seen?.change === change ? seen.since : now;
     if (Date.parse(now) - Date.parse(since) >= HOLD_MS) continue;
     held.push({ subject, change, since });
-    items.set(subject, change === 'Unready' && current !== undefined && 'ready' in current ? { ...current, ready: true } : item);
+    items.set(
+      subject,
+      change === 'Unready' && current !== undefined && 'ready' in current
+        ? { ...current, ready: true }
+        : item,
+    );
   }
   return { contents: withItems(active, items), held };
 }
@@ -82,7 +93,8 @@ export function applyLosses(inventory: InventoryContents, held: readonly HeldCha
   for (const { subject, change } of held) {
     const item = items.get(subject);
     if (item === undefined || change === 'Deleted') items.delete(subject);
-    else if ('replicas' in item) items.set(subject, { ...item, ready: false, replicas: change === 'Stopped' ? 0 : item.replicas });
+    else if ('replicas' in item)
+      items.set(subject, { ...item, ready: false, replicas: change === 'Stopped' ? 0 : item.replicas });
     else items.set(subject, 'suspended' in item ? { ...item, suspended: true } : { ...item, paused: true });
   }
   return withItems(inventory, items);

@@ -34,7 +34,12 @@ export function checkMove(application: DRApplication, to: string): PlanRefusal |
   const { activeSite, move } = application.status ?? {};
   const from = findOtherSite(application, to);
   const [source, destination] = [findSiteState(application, from), findSiteState(application, to)];
-  if (move?.running === true || move?.unfinished === true || source === 'Running' || destination === 'Stopped')
+  if (
+    move?.running === true ||
+    move?.unfinished === true ||
+    source === 'Running' ||
+    destination === 'Stopped'
+  )
     return undefined;
   if (activeSite !== to && !(destination === 'Running' && source === 'Stopped')) return undefined;
   const { name } = application.metadata;

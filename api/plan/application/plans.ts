@@ -19,7 +19,9 @@ const MAX_LIST_CHARACTERS = 3000;
 const DEFAULT_TRAFFIC: TrafficEntry[] = [{ name: 'all' }];
 
 /** The site on which Drover runs has a target too, because a step without one would act on the other site after a takeover. */
-const targetOf = (side: 'from' | 'to'): ActionTarget => ({ kubeconfigSecretRef: { name: `{{ .params.${side} }}` } });
+const targetOf = (side: 'from' | 'to'): ActionTarget => ({
+  kubeconfigSecretRef: { name: `{{ .params.${side} }}` },
+});
 
 /** What Stop and Start leave alone, and what else accounts for pods and claims. */
 export function buildSurveyScope({ namespaces, exclude = [], data = [] }: DRApplicationSpec): {
@@ -28,23 +30,36 @@ export function buildSurveyScope({ namespaces, exclude = [], data = [] }: DRAppl
   covered: string[];
 } {
   const moved = data.flatMap(({ workflowRef, covers }) => (workflowRef === undefined ? [] : covers));
-  return { namespaces, exclude: [...new Set([...exclude, ...moved])], covered: data.flatMap(({ covers }) => covers) };
+  return {
+    namespaces,
+    exclude: [...new Set([...exclude, ...moved])],
+    covered: data.flatMap(({ covers }) => covers),
+  };
 }
 
 /** The entries that have a step, by stage. */
-export const listStepEntries = ({ data = [], traffic = DEFAULT_TRAFFIC }: DRApplicationSpec): Record<'data' | 'traffic', Entry[]> => ({
+export const listStepEntries = ({
+  data = [],
+  traffic = DEFAULT_TRAFFIC,
+}: DRApplicationSpec): Record<'data' | 'traffic', Entry[]> => ({
   data: data.filter(({ disposable }) => disposable !== true),
   traffic,
 });
 
 export function buildMoveDefinitions({ metadata, spec }: DRApplication): MoveDefinitions {
   const { name: application, namespace } = metadata;
-  const toMetadata = (name: string): DRPlan['metadata'] => ({ name, namespace, labels: { [LABELS.application]: application } });
+  const toMetadata = (name: string): DRPlan['metadata'] => ({
+    name,
+    namespace,
+    labels: { [LABELS.application]: application },
+  });
   const nameWorkflow = (step: string): string => joinName(application, 'move', step);
   const steps = Object.entries(listSteps(application, spec)).filter(([, own]) => own.length > 0);
   const stages = steps.map(([name, own]): Stage => ({
     name,
-    workflows: own.map((step) => ('actions' in step ? { workflowRef: { name: nameWorkflow(step.name) } } : step)),
+    workflows: own.map((step) =>
+      'actions' in step ? { workflowRef: { name: nameWorkflow(step.name) } } : step,
+    ),
   }));
   const { serviceAccountName, objectives, notifications, report, historyLimit } = spec;
   // The defaults of the CRDs are spelled out, so that a stored spec equals the one that is built here.
@@ -81,7 +96,9 @@ export function buildMoveDefinitions({ metadata, spec }: DRApplication): MoveDef
         metadata: toMetadata(nameWorkflow(name)),
         spec: {
           failurePolicy: 'FailFast',
-          parameters: SITE_PARAMETERS.filter((side) => JSON.stringify(actions).includes(`.params.${side} `)).map((side) => ({ name: side, required: true })),
+          parameters: SITE_PARAMETERS.filter((side) =>
+            JSON.stringify(actions).includes(`.params.${side} `),
+          ).map((side) => ({ name: side, required: true })),
           actions,
         },
       })),
@@ -90,7 +107,7 @@ export function buildMoveDefinitions({ metadata, spec }: DRApplication): MoveDef
 
 function listSteps(application: string, spec: DRApplicationSpec): Record<string, Step[]> {
   const { namespaces, exclude } = buildSurveyScope(spec);
-  const scope = { namespaces, exclude: exclude.length === 0 ? undefined : exclude };
+  const scope = { namespaces, exclude: exclude.length === 0 ? undefined : exclude, application };
   const checkSite = (name: string, side: 'from' | 'to'): Action => ({
     name,
     type: 'Wait',
@@ -109,10 +126,15 @@ function listSteps(application: string, spec: DRApplicationSpec): Record<string,
     name: 'start-workloads',
     type: 'Workloads',
     target: targetOf('to'),
-    workloads: { operation: 'Start', ...scope, application },
+    workloads: { operation: 'Start', ...scope },
   };
   // A revert stops the new site first, so it must not begin unless the old one can take over.
-  const guard: Action = { ...checkSite('old-site-answers', 'from'), hookType: 'pre-rollback', timeout: '10s', retryPolicy: { limit: 0 } };
+  const guard: Action = {
+    ...checkSite('old-site-answers', 'from'),
+    hookType: 'pre-rollback',
+    timeout: '10s',
+    retryPolicy: { limit: 0 },
+  };
   return {
     check: [{ name: 'check', actions: [checkSite('new-site-answers', 'to')] }],
     stop: [{ name: 'stop', actions: [stop] }],
@@ -138,7 +160,10 @@ function listEntrySteps(stage: 'data' | 'traffic', spec: DRApplicationSpec): Ste
   return groups.map((entries, index): Step => {
     const { workflowRef, params } = entries[0] ?? {};
     if (workflowRef !== undefined) return { workflowRef, params };
-    const subjects = formatTruncatedList(entries.flatMap(({ name, covers }) => covers ?? name), MAX_NAMED);
+    const subjects = formatTruncatedList(
+      entries.flatMap(({ name, covers }) => covers ?? name),
+      MAX_NAMED,
+    );
     const message = [
       `${REQUESTS[stage].text} from {{ .params.from }} to {{ .params.to }}, and then approve: ${truncateWithEllipsis(subjects, MAX_LIST_CHARACTERS)}.`,
       'In an Emergency run, {{ .params.from }} may still be running and take writes.',

@@ -16,8 +16,12 @@ export const SURVEY_STALE_MS = 3 * SURVEY_INTERVAL_MS;
 const MAX_NAMED = 3;
 
 /** Of two applications with one namespace in the same cluster, only the newer is at fault. */
-export function checkNamespaceClaim(application: DRApplication, all: readonly DRApplication[]): PlanRefusal | undefined {
-  const orderOf = ({ metadata }: DRApplication): string => `${metadata.creationTimestamp} ${metadata.namespace}/${metadata.name}`;
+export function checkNamespaceClaim(
+  application: DRApplication,
+  all: readonly DRApplication[],
+): PlanRefusal | undefined {
+  const orderOf = ({ metadata }: DRApplication): string =>
+    `${metadata.creationTimestamp} ${metadata.namespace}/${metadata.name}`;
   const servers = new Set(application.status?.sites?.flatMap(({ server }) => server ?? []));
   for (const other of all) {
     const namespace = other.spec.namespaces.find((name) => application.spec.namespaces.includes(name));
@@ -50,24 +54,42 @@ export function judgeApplication(
   if (move?.running === true) return unknown('Moving', `execution "${move.execution}" is running`);
   const problem = findInvalidPlan(plans) ?? (surveyedAt === undefined ? undefined : findProblem(application));
   if (problem !== undefined) return { status: 'False', ...problem };
-  if (surveyedAt === undefined) return unknown('NotEvaluated', 'the sites have not been read yet, which needs Temporal and a worker');
+  if (surveyedAt === undefined)
+    return unknown('NotEvaluated', 'the sites have not been read yet, which needs Temporal and a worker');
   if (now - Date.parse(surveyedAt) >= SURVEY_STALE_MS)
-    return unknown('Stale', `the sites have not been read since ${surveyedAt}; check that a worker is running`);
+    return unknown(
+      'Stale',
+      `the sites have not been read since ${surveyedAt}; check that a worker is running`,
+    );
   const standby = findOtherSite(application, activeSite);
   const name = movePlanName(application.metadata.name, standby);
   const plan = plans.find(({ metadata }) => metadata.name === name);
   const checks = plan && findRecoveryReady(plan);
-  if (checks?.status === 'False') return { status: 'False', reason: 'ChecksFailed', message: `plan "${name}": ${checks.message}` };
+  if (checks?.status === 'False')
+    return { status: 'False', reason: 'ChecksFailed', message: `plan "${name}": ${checks.message}` };
   // An Executed plan is not checked, which must not leave an application that was moved by hand without a verdict.
-  if (checks?.reason !== 'PlanExecuted' && (checks?.status !== 'True' || checks.observedGeneration !== plan?.metadata.generation))
+  if (
+    checks?.reason !== 'PlanExecuted' &&
+    (checks?.status !== 'True' || checks.observedGeneration !== plan?.metadata.generation)
+  )
     return unknown('NotEvaluated', `the steps of plan "${name}" have no current readiness result`);
-  const kept = held.length === 0 ? '' : `; the inventory keeps ${countOf(held.length, 'recently lost object')} for up to an hour (status.held)`;
+  const kept =
+    held.length === 0
+      ? ''
+      : `; the inventory keeps ${countOf(held.length, 'recently lost object')} for up to an hour (status.held)`;
   const workloads = countOf(inventory?.workloads.length ?? 0, 'workload');
-  return { status: 'True', reason: 'ChecksPassed', message: `${workloads} can move from ${activeSite} to ${standby}${kept}` };
+  return {
+    status: 'True',
+    reason: 'ChecksPassed',
+    message: `${workloads} can move from ${activeSite} to ${standby}${kept}`,
+  };
 }
 
 function findInvalidPlan(plans: readonly DRPlan[]): Refusal | undefined {
-  const plan = plans.find(({ metadata, status }) => status?.phase === 'Invalid' && status.observedGeneration === metadata.generation);
+  const plan = plans.find(
+    ({ metadata, status }) =>
+      status?.phase === 'Invalid' && status.observedGeneration === metadata.generation,
+  );
   const cause = plan?.status?.conditions?.find(({ type }) => type === 'Ready')?.message;
   return plan && { reason: 'PlanInvalid', message: `plan "${plan.metadata.name}" is Invalid: ${cause}` };
 }
@@ -75,17 +97,27 @@ function findInvalidPlan(plans: readonly DRPlan[]): Refusal | undefined {
 /** Two running sites come first, because they may both take writes. */
 function findProblem(application: DRApplication): Refusal | undefined {
   const { metadata, spec, status: { move, activeSite, gaps = [] } = {} } = application;
-  const listIn = (state: string): string[] => spec.sites.filter((site) => findSiteState(application, site) === state);
+  const listIn = (state: string): string[] =>
+    spec.sites.filter((site) => findSiteState(application, site) === state);
   const [running, stopped] = [listIn('Running'), listIn('Stopped')];
   const either = spec.sites.map((site) => `"${movePlanName(metadata.name, site)}"`).join(' or ');
   if (running.length === 2)
-    return { reason: 'RunsOnBoth', message: `it runs at both ${running.join(' and ')}; stop the site that must not run, or add what belongs on both to spec.exclude` };
+    return {
+      reason: 'RunsOnBoth',
+      message: `it runs at both ${running.join(' and ')}; stop the site that must not run, or add what belongs on both to spec.exclude`,
+    };
   if (move?.unfinished === true)
-    return { reason: 'MoveUnfinished', message: `a move has stopped halfway; continue or revert execution "${move.execution}", or run plan ${either}` };
+    return {
+      reason: 'MoveUnfinished',
+      message: `a move has stopped halfway; continue or revert execution "${move.execution}", or run plan ${either}`,
+    };
   const incomplete = gaps.filter(({ reason }) => INCOMPLETE_REASONS.includes(reason));
   if (incomplete[0] !== undefined) return { reason: incomplete[0].reason, message: describeGaps(incomplete) };
   if (stopped.length === 2)
-    return { reason: 'RunsNowhere', message: `it runs at neither ${stopped.join(' nor ')}; run plan ${either}, for the site with the current data` };
+    return {
+      reason: 'RunsNowhere',
+      message: `it runs at neither ${stopped.join(' nor ')}; run plan ${either}, for the site with the current data`,
+    };
   if (activeSite !== undefined && running[0] !== activeSite)
     return {
       reason: 'ActiveSiteContradicted',

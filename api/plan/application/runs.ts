@@ -17,7 +17,9 @@ export const hasMoveEffect = (action: ActionStatus): boolean =>
   action.type === 'Approval' ? action.phase === 'Succeeded' : !isPassive(action) && mayHaveEffect(action);
 
 export const isNewPlannedRun = ({ spec }: DRPlanExecution): boolean =>
-  spec.operationType === 'Execute' && spec.continueExecutionRef === undefined && (spec.runMode ?? 'Planned') === 'Planned';
+  spec.operationType === 'Execute' &&
+  spec.continueExecutionRef === undefined &&
+  (spec.runMode ?? 'Planned') === 'Planned';
 
 const timeOf = (time: string | undefined): number => Date.parse(time ?? '') || 0;
 
@@ -27,14 +29,19 @@ export function listNewMoves(application: DRApplication, plans: readonly DRPlan[
   const isNew = ({ name, startTime, completionTime }: ExecutionRecord): boolean => {
     // At first, the clusters show where the application runs, and the earlier runs of an adopted plan do not count.
     if (move === undefined)
-      return completionTime === undefined || timeOf(completionTime) >= timeOf(application.metadata.creationTimestamp);
+      return (
+        completionTime === undefined ||
+        timeOf(completionTime) >= timeOf(application.metadata.creationTimestamp)
+      );
     const later = timeOf(startTime) - timeOf(move.startTime);
     return later > 0 || (later === 0 && name === move.execution && move.running === true);
   };
   return plans
     .flatMap(({ metadata, status }) => {
       const to = findDestination(application, metadata.name);
-      return to === undefined ? [] : (status?.executionHistory ?? []).filter(isNew).map((record) => ({ ...record, to }));
+      return to === undefined
+        ? []
+        : (status?.executionHistory ?? []).filter(isNew).map((record) => ({ ...record, to }));
     })
     .sort((a, b) => timeOf(a.startTime) - timeOf(b.startTime));
 }
@@ -48,22 +55,44 @@ export const forgetSurvey = (status: DRApplicationStatus): DRApplicationStatus =
 });
 
 /** @param run the whole execution, unless it has been deleted */
-export function recordMove(application: DRApplication, record: MoveRecord, run: DRPlanExecution | undefined): DRApplicationStatus {
+export function recordMove(
+  application: DRApplication,
+  record: MoveRecord,
+  run: DRPlanExecution | undefined,
+): DRApplicationStatus {
   const { status = {} } = application;
   const { inventory, held, surveyedAt } = status;
   const isPlanned = run !== undefined && isNewPlannedRun(run);
   const { phase } = run?.status ?? (run === undefined ? record : {});
   const running = !isTerminalExecution(phase);
   // The end of a run that this one preempts is never recorded.
-  const wasUnfinished = status.move?.unfinished === true || (status.move?.running === true && status.move.execution !== record.name);
-  const { activeSite = status.activeSite, unfinished = wasUnfinished } = judgeRun(application, record, run, phase);
+  const wasUnfinished =
+    status.move?.unfinished === true ||
+    (status.move?.running === true && status.move.execution !== record.name);
+  const { activeSite = status.activeSite, unfinished = wasUnfinished } = judgeRun(
+    application,
+    record,
+    run,
+    phase,
+  );
   return {
     ...forgetSurvey(status),
-    ...(isPlanned && inventory && held && {
-      inventory: { ...inventory, ...applyLosses(inventory, held), takenAt: surveyedAt ?? inventory.takenAt },
-    }),
+    ...(isPlanned &&
+      inventory &&
+      held && {
+        inventory: {
+          ...inventory,
+          ...applyLosses(inventory, held),
+          takenAt: surveyedAt ?? inventory.takenAt,
+        },
+      }),
     activeSite,
-    move: { execution: record.name, startTime: record.startTime, running: running || undefined, unfinished: unfinished || undefined },
+    move: {
+      execution: record.name,
+      startTime: record.startTime,
+      running: running || undefined,
+      unfinished: unfinished || undefined,
+    },
   };
 }
 
@@ -81,7 +110,9 @@ function judgeRun(
     if (isRevert && run !== undefined && isSkipAllRevert(run.spec)) return { unfinished: false };
     return { activeSite: isRevert ? findOtherSite(application, to) : to, unfinished: false };
   }
-  const stages = flatMapActions(run?.status?.stageStatuses ?? [], (action, _, { name }) => (hasMoveEffect(action) ? name : []));
+  const stages = flatMapActions(run?.status?.stageStatuses ?? [], (action, _, { name }) =>
+    hasMoveEffect(action) ? name : [],
+  );
   return {
     activeSite: !isRevert && stages.some((name) => name === 'data' || name === 'start') ? to : undefined,
     unfinished: (isTerminalExecution(phase) && (run === undefined || stages.length > 0)) || undefined,

@@ -54,15 +54,27 @@ export const applicationSpecSchema = z
       .array(z.string().min(1).max(253))
       .min(2)
       .max(2)
-      .meta(cel({ rule: 'self.all(site, site in oldSelf)', message: 'cannot be changed; create a new application' }))
+      .meta(
+        cel({
+          rule: 'self.all(site, site in oldSelf)',
+          message: 'cannot be changed; create a new application',
+        }),
+      )
       .describe('The two sites, as names of the kubeconfig Secrets that "drover join" writes. Immutable.'),
     priority: z
       .int()
       .optional()
       .describe('When many applications move together, a higher priority starts first (default 0).'),
-    objectives: objectivesSpecSchema.pick({ rto: true }).optional().describe('Recovery objectives of a move.'),
+    objectives: objectivesSpecSchema
+      .pick({ rto: true })
+      .optional()
+      .describe('Recovery objectives of a move.'),
     exclude: objectList('Workloads and pods that a move leaves alone').optional(),
-    data: z.array(dataEntrySchema).max(50).optional().describe('What holds data, in the order in which it moves.'),
+    data: z
+      .array(dataEntrySchema)
+      .max(50)
+      .optional()
+      .describe('What holds data, in the order in which it moves.'),
     traffic: z
       .array(trafficEntrySchema)
       .max(50)
@@ -84,7 +96,9 @@ const siteStatusSchema = z
     name: z.string().describe('Name of the site.'),
     state: z
       .enum(['Running', 'Stopped', 'Silent', 'Unreadable', 'Unknown'])
-      .describe('Running, Stopped, Silent, Unreadable if access to it fails, or Unknown from a move to its survey.'),
+      .describe(
+        'Running, Stopped, Silent, Unreadable if access to it fails, or Unknown from a move to its survey.',
+      ),
     since: time('When the state was first seen.'),
     server: z.string().optional().describe('URL of its API server when it was last read.'),
   })
@@ -124,7 +138,9 @@ export const applicationStatusSchema = z
       .array(heldSchema)
       .max(3 * MAX_INVENTORY_ITEMS)
       .optional()
-      .describe('Losses that may be a disaster. The inventory records each after an hour, or for a Planned run.'),
+      .describe(
+        'Losses that may be a disaster. The inventory records each after an hour, or for a Planned run.',
+      ),
     gaps: z
       .array(siteGapSchema)
       .max(MAX_GAPS)

@@ -25,7 +25,9 @@ export const INCOMPLETE_REASONS: readonly string[] = ['SiteUnreachable', 'NotLis
 const MAX_MESSAGE_CHARACTERS = 1000;
 
 const readWhole = (reading: SiteReading | undefined): InventoryContents | undefined =>
-  reading !== undefined && 'survey' in reading && !reading.survey.gaps.some(({ reason }) => INCOMPLETE_REASONS.includes(reason))
+  reading !== undefined &&
+  'survey' in reading &&
+  !reading.survey.gaps.some(({ reason }) => INCOMPLETE_REASONS.includes(reason))
     ? reading.survey.contents
     : undefined;
 
@@ -48,15 +50,22 @@ export function recordSurvey(status: DRApplicationStatus, result: SurveyResult):
   const alone = running.length === 1 ? running[0] : undefined;
   // A site that cannot be read may be the one that matters.
   const proven = sites.some(({ state }) => state === 'Stopped') ? alone : undefined;
-  const activeSite = result.isStandby === true ? (proven ?? status.activeSite) : (status.activeSite ?? proven);
-  const source = [activeSite ?? alone, result.source].find((site) => site !== undefined && running.includes(site));
+  const activeSite =
+    result.isStandby === true ? (proven ?? status.activeSite) : (status.activeSite ?? proven);
+  const source = [activeSite ?? alone, result.source].find(
+    (site) => site !== undefined && running.includes(site),
+  );
   const updated = updateInventory(status, readings, source, startedAt);
-  const isTooLarge = STARTED_LISTS.some((list) => (updated.inventory?.[list].length ?? 0) > MAX_INVENTORY_ITEMS);
+  const isTooLarge = STARTED_LISTS.some(
+    (list) => (updated.inventory?.[list].length ?? 0) > MAX_INVENTORY_ITEMS,
+  );
   const next = { ...status, ...(isTooLarge ? {} : updated), activeSite, sites, surveyedAt: startedAt };
   const gaps = [
     ...readings.flatMap((reading) => listSiteGaps(reading, status.gaps ?? [])),
     ...(isTooLarge ? [TOO_LARGE] : []),
-    ...readings.flatMap((reading) => listTwinGaps(next, reading, readWhole(readings.find(({ site }) => site === source)))),
+    ...readings.flatMap((reading) =>
+      listTwinGaps(next, reading, readWhole(readings.find(({ site }) => site === source))),
+    ),
   ];
   return { ...next, gaps: gaps.length === 0 ? undefined : limitGaps(gaps) };
 }
@@ -82,21 +91,35 @@ function updateInventory(
   const record = (contents: InventoryContents, site: string): DRApplicationStatus['inventory'] =>
     isSame(contents, site) ? inventory : { ...contents, site, takenAt: now };
   if (move?.unfinished === true)
-    return { inventory: inventory && record(extendInventory(inventory, active), inventory.site), held: undefined };
+    return {
+      inventory: inventory && record(extendInventory(inventory, active), inventory.site),
+      held: undefined,
+    };
   const other = readWhole(readings.find(({ site }) => site !== source));
   // No run reads these two lists.
-  const [claims, entryPoints] = [active.claims.slice(0, MAX_INVENTORY_ITEMS), active.entryPoints.slice(0, MAX_INVENTORY_ITEMS)];
-  const { contents, held } = mergeInventory(status, { active: { ...active, claims, entryPoints }, other }, now);
+  const [claims, entryPoints] = [
+    active.claims.slice(0, MAX_INVENTORY_ITEMS),
+    active.entryPoints.slice(0, MAX_INVENTORY_ITEMS),
+  ];
+  const { contents, held } = mergeInventory(
+    status,
+    { active: { ...active, claims, entryPoints }, other },
+    now,
+  );
   return { inventory: record(contents, source), held: held.length === 0 ? undefined : held };
 }
 
 /** An outage closes no gap, and it is when the gaps matter. */
 function listSiteGaps(reading: SiteReading, before: readonly SiteGap[]): SiteGap[] {
   const { site } = reading;
-  if ('survey' in reading) return reading.survey.gaps.map((gap) => ({ ...gap, site, message: `${site}: ${gap.message}` }));
+  if ('survey' in reading)
+    return reading.survey.gaps.map((gap) => ({ ...gap, site, message: `${site}: ${gap.message}` }));
   const reason = 'SiteUnreachable';
   const message = `${site} ${reading.state === 'Silent' ? 'does not answer' : 'cannot be read'}: ${reading.message}`;
-  return [{ reason, subject: site, site, message }, ...before.filter((gap) => gap.site === site && gap.reason !== reason)];
+  return [
+    { reason, subject: site, site, message },
+    ...before.filter((gap) => gap.site === site && gap.reason !== reason),
+  ];
 }
 
 /** @param source what the site that gives the inventory has now */
@@ -109,16 +132,32 @@ function listTwinGaps(
   if (inventory === undefined || contents === undefined) return [];
   const [twins, current] = [indexItems(contents), source && indexItems(source)];
   const formatImages = (item: object | undefined): string =>
-    item !== undefined && 'images' in item ? (item.images as string[]).map(withoutRegistry).sort().join(', ') : '';
+    item !== undefined && 'images' in item
+      ? (item.images as string[]).map(withoutRegistry).sort().join(', ')
+      : '';
   return [...indexItems(applyLosses(inventory, held))].flatMap(([subject, item]): SiteGap[] => {
     if (!isLive(item) || contents === source) return [];
     const twin = twins.get(subject);
     if (twin === undefined)
-      return [{ reason: 'TwinMissing', subject, site, message: `${site} lacks ${subject}; deploy it there, stopped, or add it to spec.exclude` }];
+      return [
+        {
+          reason: 'TwinMissing',
+          subject,
+          site,
+          message: `${site} lacks ${subject}; deploy it there, stopped, or add it to spec.exclude`,
+        },
+      ];
     // Only two readings of the same moment show that a release has missed a site.
     const [wanted, found] = [formatImages(current?.get(subject)), formatImages(twin)];
     if (wanted === '' || wanted === found) return [];
-    return [{ reason: 'OtherImage', subject, site, message: `${site} has ${found} for ${subject}, not ${wanted}; deploy the same release to both sites` }];
+    return [
+      {
+        reason: 'OtherImage',
+        subject,
+        site,
+        message: `${site} has ${found} for ${subject}, not ${wanted}; deploy the same release to both sites`,
+      },
+    ];
   });
 }
 
@@ -126,7 +165,9 @@ function listTwinGaps(
 function limitGaps(gaps: readonly SiteGap[]): SiteGap[] {
   const sorted = gaps
     .map((gap) => ({ ...gap, message: truncateWithEllipsis(gap.message, MAX_MESSAGE_CHARACTERS) }))
-    .sort((a, b) => Number(INCOMPLETE_REASONS.includes(b.reason)) - Number(INCOMPLETE_REASONS.includes(a.reason)));
+    .sort(
+      (a, b) => Number(INCOMPLETE_REASONS.includes(b.reason)) - Number(INCOMPLETE_REASONS.includes(a.reason)),
+    );
   if (sorted.length <= MAX_GAPS) return sorted;
   const message = `${countOf(sorted.length - MAX_GAPS + 1, 'further gap')} cannot be listed until these are fixed`;
   return [...sorted.slice(0, MAX_GAPS - 1), { reason: 'HasGaps', subject: 'further-gaps', message }];

@@ -21,7 +21,13 @@ export function validateApplication(object: unknown): Problem[] {
   const toNamed = (names: string[]): { name: string }[] => names.map((one) => ({ name: one }));
   const problems = [
     ...(name === '' || name.length > MAX_NAME_LENGTH.label
-      ? [error('metadata.name', 'InvalidName', 'must be a fixed name of at most 63 characters, because the plans have it as a label')]
+      ? [
+          error(
+            'metadata.name',
+            'InvalidName',
+            'must be a fixed name of at most 63 characters, because the plans have it as a label',
+          ),
+        ]
       : []),
     ...spec.sites.flatMap((site, index) =>
       site.includes('{') || site.includes('$')
@@ -40,11 +46,16 @@ export function validateApplication(object: unknown): Problem[] {
   );
 }
 
-const checkObjectList = (entries: readonly string[], path: string, { namespaces }: DRApplicationSpec): Problem[] =>
+const checkObjectList = (
+  entries: readonly string[],
+  path: string,
+  { namespaces }: DRApplicationSpec,
+): Problem[] =>
   entries.flatMap((entry, index) => {
     const [, namespace] = OBJECT_ENTRY.exec(entry) ?? [undefined, '/'];
     if (namespace === undefined || namespaces.includes(namespace.slice(0, -1))) return [];
-    const rule = 'must be Kind/name, such as StatefulSet/db, or namespace/Kind/name with one of spec.namespaces';
+    const rule =
+      'must be Kind/name, such as StatefulSet/db, or namespace/Kind/name with one of spec.namespaces';
     return error(`${path}[${index}]`, 'InvalidField', `is ${formatFieldValue(entry)}; ${rule}`);
   });
 
@@ -57,13 +68,21 @@ function checkEntries(spec: DRApplicationSpec): Problem[] {
       if (workflowRef === undefined && params.length > 0)
         problems.push(error(path, 'InvalidField', 'has no workflow to go to; set workflowRef'));
       if (params.some(({ name }) => SITE_PARAMETERS.includes(name)))
-        problems.push(error(path, 'InvalidField', 'sets from or to, which the direction of a move decides; remove it'));
+        problems.push(
+          error(path, 'InvalidField', 'sets from or to, which the direction of a move decides; remove it'),
+        );
     }
   }
   for (const [index, { covers, disposable, workflowRef }] of (spec.data ?? []).entries()) {
     problems.push(...checkObjectList(covers, `spec.data[${index}].covers`, spec));
     if (disposable === true && workflowRef !== undefined)
-      problems.push(error(`spec.data[${index}].disposable`, 'InvalidField', 'would leave the workflow out; remove one of the two'));
+      problems.push(
+        error(
+          `spec.data[${index}].disposable`,
+          'InvalidField',
+          'would leave the workflow out; remove one of the two',
+        ),
+      );
   }
   const entries = Object.values(listStepEntries(spec)).flat();
   if (entries.every(({ workflowRef }) => workflowRef !== undefined)) return problems;

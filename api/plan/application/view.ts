@@ -14,7 +14,8 @@ export function buildApplicationView(application: DRApplication): ViewModel {
   const { metadata, spec, status = {} } = application;
   const { inventory, move, gaps = [] } = status;
   const ready = status.conditions?.find(({ type }) => type === 'Ready');
-  const [phase = 'Pending', tone = 'idle'] = move?.running === true ? (['Moving', 'running'] as const) : (PHASES[ready?.status ?? ''] ?? []);
+  const [phase = 'Pending', tone = 'idle'] =
+    move?.running === true ? (['Moving', 'running'] as const) : (PHASES[ready?.status ?? ''] ?? []);
   return {
     phase,
     tone,
@@ -33,7 +34,9 @@ export function buildApplicationView(application: DRApplication): ViewModel {
       'Inventory changed': inventory?.takenAt,
     }),
     links: [
-      ...spec.sites.flatMap((site) => toLinks(`Plan to ${site}`, 'DRPlan', movePlanName(metadata.name, site))),
+      ...spec.sites.flatMap((site) =>
+        toLinks(`Plan to ${site}`, 'DRPlan', movePlanName(metadata.name, site)),
+      ),
       ...toLinks('Last execution', 'DRPlanExecution', move?.execution),
     ],
     tables: toInventoryTables(status),
@@ -44,8 +47,15 @@ function toInventoryTables({ inventory, held = [] }: DRApplicationStatus): ViewT
   if (inventory === undefined) return [];
   const losses = new Map(held.map(({ subject, change, since }) => [subject, `${change} since ${since}`]));
   const rows = [
-    ...inventory.workloads.map((one) => ({ ...one, state: `${one.replicas}${one.ready || one.replicas === 0 ? '' : ', unready'}` })),
-    ...inventory.cronJobs.map((one) => ({ ...one, kind: 'CronJob', state: one.suspended ? 'suspended' : 'active' })),
+    ...inventory.workloads.map((one) => ({
+      ...one,
+      state: `${one.replicas}${one.ready || one.replicas === 0 ? '' : ', unready'}`,
+    })),
+    ...inventory.cronJobs.map((one) => ({
+      ...one,
+      kind: 'CronJob',
+      state: one.suspended ? 'suspended' : 'active',
+    })),
     ...inventory.autoscalers.map((one) => ({ ...one, state: one.paused ? 'paused' : 'active' })),
   ].map(({ namespace, kind, name, state }) => {
     const subject = `${namespace}/${kind}/${name}`;

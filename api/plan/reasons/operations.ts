@@ -200,7 +200,10 @@ export const APPLICATIONS = {
       'The application runs only at the site that is not its active one.',
       'Move it to the active site. If it is meant to stay, delete the DRApplication and create it again.',
     ],
-    ApplicationInUse: ['A move of the application is running.', 'Wait for it or cancel it, then delete the application.'],
+    ApplicationInUse: [
+      'A move of the application is running.',
+      'Wait for it or cancel it, then delete the application.',
+    ],
     HasGaps: [
       'A move would leave something behind, or fail.',
       'Fix each entry of `status.gaps`. A Planned run can also accept them, and an Emergency run starts anyway.',
@@ -215,8 +218,14 @@ export const APPLICATIONS = {
       'Remove the namespace from one of them.',
     ],
     OtherImage: ['A workload has other images at the other site.', 'Deploy the same release to both sites.'],
-    OwnedByApplication: ['A DRApplication writes this plan or workflow.', 'Change or delete the application instead.'],
-    RunsNowhere: ['The application runs at neither site.', 'Run the plan for the site that has its current data.'],
+    OwnedByApplication: [
+      'A DRApplication writes this plan or workflow.',
+      'Change or delete the application instead.',
+    ],
+    RunsNowhere: [
+      'The application runs at neither site.',
+      'Run the plan for the site that has its current data.',
+    ],
     RunsOnBoth: [
       'The application runs at both sites, which may both take writes.',
       'Stop the site that must not run. If a workload is meant to run at both, add it to `spec.exclude`.',

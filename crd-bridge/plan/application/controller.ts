@@ -3,7 +3,11 @@ import type { Registry } from 'prom-client';
 import { describeProblems, errorsOf } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { findOwningApplication } from '../../../api/plan/application/moves.js';
-import { checkNamespaceClaim, judgeApplication, SURVEY_INTERVAL_MS } from '../../../api/plan/application/ready.js';
+import {
+  checkNamespaceClaim,
+  judgeApplication,
+  SURVEY_INTERVAL_MS,
+} from '../../../api/plan/application/ready.js';
 import { forgetSurvey } from '../../../api/plan/application/runs.js';
 import type { DRApplication } from '../../../api/plan/application/schema.js';
 import { validateApplication } from '../../../api/plan/application/validate.js';
@@ -19,7 +23,10 @@ import { followMoves } from './moves.js';
 import { listOwnedPlans, writeDefinitions } from './owned.js';
 import { createSurveys, type SurveyDeps } from './surveys.js';
 
-export function createApplicationController(services: Pick<Services, 'gate' | 'metrics'>, deps: SurveyDeps): Controller {
+export function createApplicationController(
+  services: Pick<Services, 'gate' | 'metrics'>,
+  deps: SurveyDeps,
+): Controller {
   const { applications } = deps.caches;
   let enqueue: (key: string) => void = () => undefined;
   const surveys = createSurveys(deps, (key) => enqueue(key));
@@ -49,13 +56,20 @@ const checkedSpecs = new WeakMap<DRApplication['spec'], Refusal | undefined>();
 function checkSpec(application: DRApplication): Refusal | undefined {
   if (!checkedSpecs.has(application.spec)) {
     const errors = errorsOf(validateApplication(application));
-    checkedSpecs.set(application.spec, errors.length === 0 ? undefined : { reason: 'InvalidSpec', message: describeProblems(errors) });
+    checkedSpecs.set(
+      application.spec,
+      errors.length === 0 ? undefined : { reason: 'InvalidSpec', message: describeProblems(errors) },
+    );
   }
   return checkedSpecs.get(application.spec);
 }
 
 /** @returns undefined if the application has been deleted, or has another spec than the one that was written to its plans */
-async function writeVerdict(deps: SurveyDeps, application: DRApplication, fault: Refusal | undefined): Promise<DRApplication | undefined> {
+async function writeVerdict(
+  deps: SurveyDeps,
+  application: DRApplication,
+  fault: Refusal | undefined,
+): Promise<DRApplication | undefined> {
   const { caches, kube, writer } = deps;
   const { generation } = application.metadata;
   const result = await writer.status(caches.applications, refOf(application), (current) => {
@@ -72,12 +86,19 @@ async function writeVerdict(deps: SurveyDeps, application: DRApplication, fault:
       },
     );
     const ready = { type: 'Ready', ...verdict, observedGeneration: generation };
-    return { ...status, conditions: setCondition(status.conditions, ready, new Date(kube.now()).toISOString()) };
+    return {
+      ...status,
+      conditions: setCondition(status.conditions, ready, new Date(kube.now()).toISOString()),
+    };
   });
-  return result.kind !== 'gone' && result.object.metadata.generation === generation ? result.object : undefined;
+  return result.kind !== 'gone' && result.object.metadata.generation === generation
+    ? result.object
+    : undefined;
 }
 
-function createWatches({ caches: { applications, plans, workflows, executions } }: Pick<DrDeps, 'caches'>): WatchHandler[] {
+function createWatches({
+  caches: { applications, plans, workflows, executions },
+}: Pick<DrDeps, 'caches'>): WatchHandler[] {
   const listOwners = (...objects: (Cacheable | undefined)[]): string[] =>
     objects.flatMap((object) => {
       const name = object && findOwningApplication(object);
@@ -91,12 +112,17 @@ function createWatches({ caches: { applications, plans, workflows, executions } 
   return [
     ...[plans, workflows].map((cache) =>
       enqueueOn<Cacheable>(cache, (change) =>
-        change.kind === 'set' ? listOwners(change.object, change.previous) : [...listOwners(change.object), ...listHeldUpBy('NameTaken')],
+        change.kind === 'set'
+          ? listOwners(change.object, change.previous)
+          : [...listOwners(change.object), ...listHeldUpBy('NameTaken')],
       ),
     ),
-    enqueueOn(executions, ({ object: { metadata, spec } }) => listOwners(plans.get(metadata.namespace, spec?.planRef))),
+    enqueueOn(executions, ({ object: { metadata, spec } }) =>
+      listOwners(plans.get(metadata.namespace, spec?.planRef)),
+    ),
     enqueueOn(applications, (change) => {
-      const describeClaim = (one: DRApplication | undefined): string => [one?.metadata.generation, one?.status?.sites?.map(({ server }) => server)].join();
+      const describeClaim = (one: DRApplication | undefined): string =>
+        [one?.metadata.generation, one?.status?.sites?.map(({ server }) => server)].join();
       if (change.kind !== 'set') return listHeldUpBy('NamespaceClaimed');
       const { previous, object } = change;
       if (describeClaim(previous) === describeClaim(object)) return [];
@@ -119,7 +145,8 @@ function watchReadiness(registry: Registry, list: () => readonly DRApplication[]
     // The series exists without applications too.
     [{ status: 'True', reason: 'ChecksPassed' }, 0] as const,
     ...list().map((application) => {
-      const { status = 'Unknown', reason = 'NotEvaluated' } = findCondition(application.status?.conditions, 'Ready') ?? {};
+      const { status = 'Unknown', reason = 'NotEvaluated' } =
+        findCondition(application.status?.conditions, 'Ready') ?? {};
       return [{ status, reason }, 1] as const;
     }),
   ]);

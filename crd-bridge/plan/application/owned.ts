@@ -19,13 +19,19 @@ import type { DrDeps } from '../types.js';
 type Deps = Pick<DrDeps, 'caches' | 'kube'>;
 type Owned = DRPlan | DRWorkflow;
 
-export function findApplicationOf({ caches }: Pick<DrDeps, 'caches'>, object: Pick<Owned, 'metadata'>): DRApplication | undefined {
+export function findApplicationOf(
+  { caches }: Pick<DrDeps, 'caches'>,
+  object: Pick<Owned, 'metadata'>,
+): DRApplication | undefined {
   const name = findOwningApplication(object);
   const found = name === undefined ? undefined : caches.applications.get(object.metadata.namespace, name);
   return found?.metadata.deletionTimestamp === undefined ? found : undefined;
 }
 
-export const listOwnedPlans = ({ caches }: Pick<DrDeps, 'caches'>, { metadata, spec }: DRApplication): DRPlan[] =>
+export const listOwnedPlans = (
+  { caches }: Pick<DrDeps, 'caches'>,
+  { metadata, spec }: DRApplication,
+): DRPlan[] =>
   spec.sites
     .flatMap((site) => caches.plans.get(metadata.namespace, movePlanName(metadata.name, site)) ?? [])
     .filter((plan) => findOwningApplication(plan) === metadata.name);
@@ -36,14 +42,23 @@ export const isGeneratedPlan = ({ spec }: DRPlan, wanted: DRPlan, application: D
   canonicalJson(spec.reversedBy) === canonicalJson(wanted.spec.reversedBy);
 
 const isInEffect = ({ status }: DRPlan): boolean =>
-  isPlanExecuted(status) || status?.currentExecution !== undefined || (status?.unrevertedAttempts ?? []).length > 0;
+  isPlanExecuted(status) ||
+  status?.currentExecution !== undefined ||
+  (status?.unrevertedAttempts ?? []).length > 0;
 
 /** @returns why nothing was written, if an object of another owner has one of the names */
-export async function writeDefinitions(deps: Deps, application: DRApplication): Promise<PlanRefusal | undefined> {
+export async function writeDefinitions(
+  deps: Deps,
+  application: DRApplication,
+): Promise<PlanRefusal | undefined> {
   const { caches } = deps;
   const { name, namespace, uid = '' } = application.metadata;
   const { plans, workflows } = buildMoveDefinitions(application);
-  const isFree = <T extends Owned>(cache: Informer<T>, wanted: T, mayAdopt?: (found: T) => boolean): boolean => {
+  const isFree = <T extends Owned>(
+    cache: Informer<T>,
+    wanted: T,
+    mayAdopt?: (found: T) => boolean,
+  ): boolean => {
     const found = cache.get(namespace, wanted.metadata.name);
     if (found === undefined) return true;
     const owner = findOwningApplication(found);
@@ -65,7 +80,9 @@ export async function writeDefinitions(deps: Deps, application: DRApplication): 
   for (const plan of plans) await writeOwned(deps, caches.plans, plan, owners);
   const dropped = before
     .flatMap(listWorkflowRefs)
-    .filter((ref) => ref.namespace === namespace && !workflows.some(({ metadata }) => metadata.name === ref.name));
+    .filter(
+      (ref) => ref.namespace === namespace && !workflows.some(({ metadata }) => metadata.name === ref.name),
+    );
   for (const ref of dropped) await deleteIfUnused(deps, ref, name);
   return undefined;
 }
@@ -87,7 +104,8 @@ async function writeOwned<T extends Owned>(
     const object = { ...wanted, metadata: { ...wanted.metadata, ownerReferences } };
     return cache.learn(await kube.create<T>(object as unknown as KubeObject, options));
   }
-  if (canonicalJson([found.spec, had, hadOwners]) === canonicalJson([wanted.spec, labels, ownerReferences])) return;
+  if (canonicalJson([found.spec, had, hadOwners]) === canonicalJson([wanted.spec, labels, ownerReferences]))
+    return;
   const operations = [
     { op: 'replace', path: '/metadata/resourceVersion', value: resourceVersion },
     { op: 'add', path: '/metadata/labels', value: labels },
@@ -98,7 +116,11 @@ async function writeOwned<T extends Owned>(
   cache.learn(await kube.patch<T>(key, operations, { ...options, kind: 'json' }));
 }
 
-async function deleteIfUnused({ caches, kube }: Deps, ref: { namespace: string; name: string }, application: string): Promise<void> {
+async function deleteIfUnused(
+  { caches, kube }: Deps,
+  ref: { namespace: string; name: string },
+  application: string,
+): Promise<void> {
   const workflow = caches.workflows.get(ref.namespace, ref.name);
   if (workflow === undefined || findOwningApplication(workflow) !== application) return;
   const uses = caches.plans.list().flatMap(listWorkflowRefs);

@@ -1,6 +1,11 @@
 /** Finds what makes the revert of a move unsafe, so that the way back is the other plan (O13.7). */
 import { changesNothing } from '../../../api/plan/actions/action-defaults.js';
-import { findDestination, findOtherSite, findSiteState, movePlanName } from '../../../api/plan/application/moves.js';
+import {
+  findDestination,
+  findOtherSite,
+  findSiteState,
+  movePlanName,
+} from '../../../api/plan/application/moves.js';
 import { hasMoveEffect } from '../../../api/plan/application/runs.js';
 import { formatRisk, type Risk } from '../../../api/plan/consent.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
@@ -19,11 +24,16 @@ const listStageActions = ({ status }: DRPlanExecution, stage: string): PlacedAct
 export const findIdleStop = (run: DRPlanExecution): PlacedAction | undefined =>
   listStageActions(run, 'start').some(({ status }) => hasMoveEffect(status))
     ? listStageActions(run, 'stop').find(
-        ({ type, status }) => type === 'Workloads' && (status.phase !== 'Succeeded' || status.effect === 'None'),
+        ({ type, status }) =>
+          type === 'Workloads' && (status.phase !== 'Succeeded' || status.effect === 'None'),
       )
     : undefined;
 
-export function listRevertRisks(deps: Pick<DrDeps, 'caches'>, target: DRPlanExecution, snapshot: Snapshot): Risk[] {
+export function listRevertRisks(
+  deps: Pick<DrDeps, 'caches'>,
+  target: DRPlanExecution,
+  snapshot: Snapshot,
+): Risk[] {
   const { planRef } = target.spec;
   const plan = deps.caches.plans.get(target.metadata.namespace, planRef);
   const application = plan && findApplicationOf(deps, plan);
@@ -32,18 +42,37 @@ export function listRevertRisks(deps: Pick<DrDeps, 'caches'>, target: DRPlanExec
   const from = findOtherSite(application, to);
   const toRisk = ({ path }: PlacedAction, refusal: string | undefined): Risk => ({
     entry: formatRisk('NoRollback', `${planRef}/${path}`),
-    refusal: refusal && `${refusal}, so fail back instead: drover run ${movePlanName(application.metadata.name, from)} -n ${target.metadata.namespace}`,
+    refusal:
+      refusal &&
+      `${refusal}, so fail back instead: drover run ${movePlanName(application.metadata.name, from)} -n ${target.metadata.namespace}`,
   });
   const writes = ({ position, type, status }: PlacedAction): boolean => {
     const [stage = 0, workflow = 0, action = 0] = position.split('/').map(Number);
-    return hasMoveEffect(status) && (type === 'Approval' || !changesNothing(resolveBody(snapshot, { stage, workflow, action }).action));
+    return (
+      hasMoveEffect(status) &&
+      (type === 'Approval' || !changesNothing(resolveBody(snapshot, { stage, workflow, action }).action))
+    );
   };
   const stop = findIdleStop(target);
   const isStopped = findSiteState(application, from) === 'Stopped';
   return [
     ...listStageActions(target, 'data')
       .filter(writes)
-      .map((step) => toRisk(step, `the data has moved to ${to}, and a revert would start ${from} without what was written since`)),
-    ...(stop === undefined ? [] : [toRisk(stop, isStopped ? `nothing runs at ${from}, and a revert starts only what its run has stopped` : undefined)]),
+      .map((step) =>
+        toRisk(
+          step,
+          `the data has moved to ${to}, and a revert would start ${from} without what was written since`,
+        ),
+      ),
+    ...(stop === undefined
+      ? []
+      : [
+          toRisk(
+            stop,
+            isStopped
+              ? `nothing runs at ${from}, and a revert starts only what its run has stopped`
+              : undefined,
+          ),
+        ]),
   ];
 }

@@ -10,7 +10,12 @@ import { validateApplication } from '../../../api/plan/application/validate.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import { createAccessChecker, subjectOf } from '../../core/admission/access.js';
-import { allowedResponse, applyAuthorization, forbiddenResponse, responseForProblems } from '../../core/admission/review.js';
+import {
+  allowedResponse,
+  applyAuthorization,
+  forbiddenResponse,
+  responseForProblems,
+} from '../../core/admission/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 import { inspectLockHolder } from '../lock/lock-holder.js';
@@ -24,7 +29,8 @@ const LOOKUP_TIMEOUT_MS = 2000;
 
 export async function reviewApplication(deps: Deps, request: ReviewRequest): Promise<ReviewResponse> {
   const { object, oldObject, namespace } = request;
-  const read = (one: ReviewedObject): DRApplication => ({ ...one, metadata: { ...one.metadata, namespace } }) as unknown as DRApplication;
+  const read = (one: ReviewedObject): DRApplication =>
+    ({ ...one, metadata: { ...one.metadata, namespace } }) as unknown as DRApplication;
   if (object === undefined) {
     const busy = oldObject && (await checkNotMoving(deps, read(oldObject)));
     return busy === undefined ? allowedResponse() : forbiddenResponse(busy);
@@ -63,14 +69,20 @@ async function authorizeAdoption(
   return undefined;
 }
 
-async function checkNotMoving({ dr, lookups }: Deps, { metadata: { name, namespace = '' }, spec }: DRApplication): Promise<PlanRefusal | undefined> {
+async function checkNotMoving(
+  { dr, lookups }: Deps,
+  { metadata: { name, namespace = '' }, spec }: DRApplication,
+): Promise<PlanRefusal | undefined> {
   for (const site of spec.sites) {
     const plan = await lookups.livePlan(namespace, movePlanName(name, site));
     const [holder] = listLockHolders(plan?.status);
     if (plan === undefined || holder === undefined || findOwningApplication(plan) !== name) continue;
     const state = await inspectLockHolder(dr, plan, holder);
     if (state.kind === 'over' || (await lookups.isTerminating(namespace))) continue;
-    return { reason: 'ApplicationInUse', message: `DRApplication "${namespace}/${name}" is moving: ${state.why}; then delete the application` };
+    return {
+      reason: 'ApplicationInUse',
+      message: `DRApplication "${namespace}/${name}" is moving: ${state.why}; then delete the application`,
+    };
   }
   return undefined;
 }

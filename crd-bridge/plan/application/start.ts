@@ -1,6 +1,11 @@
 /** What an application adds to the start of a run of one of its plans (O13.6, O13.7). */
 import { checkConsent, formatRisk } from '../../../api/plan/consent.js';
-import { checkMove, findDestination, findOwningApplication, SITE_PARAMETERS } from '../../../api/plan/application/moves.js';
+import {
+  checkMove,
+  findDestination,
+  findOwningApplication,
+  SITE_PARAMETERS,
+} from '../../../api/plan/application/moves.js';
 import { checkNamespaceClaim } from '../../../api/plan/application/ready.js';
 import { isNewPlannedRun } from '../../../api/plan/application/runs.js';
 import type { DRApplication } from '../../../api/plan/application/schema.js';
@@ -27,17 +32,29 @@ const POLL_MS = 500;
 const MAX_SURVEY_AGE_MS = 90_000;
 
 /** A creation time has no fractions of a second, so only a survey from the next second on is known to be later. */
-export const findEarliestSurvey = ({ metadata }: DRPlanExecution): number => Date.parse(metadata.creationTimestamp ?? '') + 1000;
+export const findEarliestSurvey = ({ metadata }: DRPlanExecution): number =>
+  Date.parse(metadata.creationTimestamp ?? '') + 1000;
 
-export const isSurveyFresh = ({ metadata, status }: DRApplication, execution: DRPlanExecution, now: number): boolean =>
+export const isSurveyFresh = (
+  { metadata, status }: DRApplication,
+  execution: DRPlanExecution,
+  now: number,
+): boolean =>
   status?.observedGeneration === metadata.generation &&
   Date.parse(status?.surveyedAt ?? '') >= Math.max(findEarliestSurvey(execution), now - MAX_SURVEY_AGE_MS);
 
 /** No failure to write the status of an application may hold up an Emergency run. */
-const followMovesFor = (deps: Deps, execution: DRPlanExecution, application: DRApplication): Promise<DRApplication | undefined> =>
+const followMovesFor = (
+  deps: Deps,
+  execution: DRPlanExecution,
+  application: DRApplication,
+): Promise<DRApplication | undefined> =>
   followMoves(deps, application).catch((error: unknown) => {
     if (execution.spec.runMode !== 'Emergency') throw error;
-    deps.log.warn({ ...executionLogFields(execution), err: error }, 'could not record a move in its application');
+    deps.log.warn(
+      { ...executionLogFields(execution), err: error },
+      'could not record a move in its application',
+    );
     return undefined;
   });
 
@@ -64,20 +81,37 @@ export async function awaitMove(
   }
   const { spec } = execution;
   if (spec.mode === 'Delete' || spec.params?.some(({ name }) => SITE_PARAMETERS.includes(name)) === true)
-    rejectStart('InvalidField', `plan "${plan.metadata.name}" moves application "${known.metadata.name}" to ${to}, so it takes neither mode Delete nor the parameters from and to; remove them`);
+    rejectStart(
+      'InvalidField',
+      `plan "${plan.metadata.name}" moves application "${known.metadata.name}" to ${to}, so it takes neither mode Delete nor the parameters from and to; remove them`,
+    );
   const application = isPreview(execution) ? undefined : await followMovesFor(deps, execution, known);
   if (application === undefined) return undefined;
   const isPlanned = isNewPlannedRun(execution);
   const { move } = application.status ?? {};
   // No survey runs during a move, and a run that waited for its end would move the application straight back.
-  const isLocked = listOwnedPlans(deps, application).some(({ status }) => status?.currentExecution !== undefined);
+  const isLocked = listOwnedPlans(deps, application).some(
+    ({ status }) => status?.currentExecution !== undefined,
+  );
   if (isPlanned && isLocked && move?.running === true)
-    throwIfRejected(planBusy(plan.metadata.name, `execution "${move.execution}" is moving its application; wait for it to finish, or cancel it`));
+    throwIfRejected(
+      planBusy(
+        plan.metadata.name,
+        `execution "${move.execution}" is moving its application; wait for it to finish, or cancel it`,
+      ),
+    );
   const mayStopAll = target !== undefined && !isSkipAllRevert(spec) && findIdleStop(target) !== undefined;
   const needsSurvey = isPlanned || (mayStopAll && !isLocked);
   const ready = findCondition(application.status?.conditions, 'Ready');
-  if (isPlanned && ready?.observedGeneration === application.metadata.generation && ['InvalidSpec', 'NameTaken'].includes(ready?.reason ?? ''))
-    rejectStart('PlanInvalid', `application "${known.metadata.name}" cannot update its plans: ${ready?.message}`);
+  if (
+    isPlanned &&
+    ready?.observedGeneration === application.metadata.generation &&
+    ['InvalidSpec', 'NameTaken'].includes(ready?.reason ?? '')
+  )
+    rejectStart(
+      'PlanInvalid',
+      `application "${known.metadata.name}" cannot update its plans: ${ready?.message}`,
+    );
   if (needsSurvey && !isSurveyFresh(application, execution, deps.kube.now()))
     return holdExecutionAndRequeue(deps, POLL_MS, execution, {
       reason: WAITING_FOR_SURVEY,

@@ -15,7 +15,11 @@ import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { isStandby } from '../journal/standby.js';
-import { pollReadinessWorkflow, startReadinessWorkflow, type EvaluationDeps } from '../readiness/evaluation.js';
+import {
+  pollReadinessWorkflow,
+  startReadinessWorkflow,
+  type EvaluationDeps,
+} from '../readiness/evaluation.js';
 import { createEvaluationSlots } from '../readiness/slots.js';
 import type { DrDeps } from '../types.js';
 import { listOwnedPlans } from './owned.js';
@@ -72,20 +76,32 @@ export function createSurveys(deps: SurveyDeps, enqueue: (key: string) => void):
       }
       attempts.delete(key);
       if (waiting === undefined && !slots.acquire(key)) return Infinity;
-      attempt = await startSurvey(deps, application, { version, startedAt: now, wantedBy: waiting?.metadata.uid });
+      attempt = await startSurvey(deps, application, {
+        version,
+        startedAt: now,
+        wantedBy: waiting?.metadata.uid,
+      });
       attempts.set(key, attempt);
     }
     if (attempt.notBefore !== undefined) return attempt.notBefore - now;
     const state = await pollReadinessWorkflow<SiteReading[]>(deps, attempt);
-    if (state === undefined) return Math.min(POLL_MS.max, Math.max(POLL_MS.min, (now - attempt.startedAt) / 2));
+    if (state === undefined)
+      return Math.min(POLL_MS.max, Math.max(POLL_MS.min, (now - attempt.startedAt) / 2));
     slots.release(key);
     if (state.kind === 'lost') {
       const message = `survey "${state.workflowId}" has no result: ${state.why}; it is repeated`;
-      deps.events.record(application, { type: FAILURE_EVENT, reason: 'ReadinessNotEvaluated', action: 'Check', message, key: version });
+      deps.events.record(application, {
+        type: FAILURE_EVENT,
+        reason: 'ReadinessNotEvaluated',
+        action: 'Check',
+        message,
+        key: version,
+      });
       attempt.notBefore = now + PERIOD_MS;
       return PERIOD_MS;
     }
-    const to = waiting && isNewPlannedRun(waiting) ? findDestination(application, waiting.spec.planRef) : undefined;
+    const to =
+      waiting && isNewPlannedRun(waiting) ? findDestination(application, waiting.spec.planRef) : undefined;
     const result = {
       readings: state.outcome,
       startedAt: new Date(attempt.startedAt).toISOString(),
@@ -119,7 +135,9 @@ const findWaitingRun = (deps: SurveyDeps, application: DRApplication): DRPlanExe
 /** A request for the readiness of a plan, as from `drover ready --now`, also reads the sites again. */
 function findDueTime(deps: SurveyDeps, application: DRApplication): number {
   const surveyedAt = Date.parse(application.status?.surveyedAt ?? '') || 0;
-  const checkedAt = listOwnedPlans(deps, application).map(({ status }) => Date.parse(status?.readiness?.evaluatedAt ?? ''));
+  const checkedAt = listOwnedPlans(deps, application).map(({ status }) =>
+    Date.parse(status?.readiness?.evaluatedAt ?? ''),
+  );
   return Math.min(surveyedAt + SURVEY_INTERVAL_MS, ...checkedAt.filter((time) => time > surveyedAt));
 }
 
@@ -144,6 +162,10 @@ async function startSurvey(
     serviceAccountName: spec.serviceAccountName ?? settings.defaultServiceAccount,
     snapshot: { name: '', digest: '', namespace },
   };
-  await startReadinessWorkflow(deps, { workflowId, run, survey: { sites: spec.sites, ...buildSurveyScope(spec) } }, startedAt);
+  await startReadinessWorkflow(
+    deps,
+    { workflowId, run, survey: { sites: spec.sites, ...buildSurveyScope(spec) } },
+    startedAt,
+  );
   return { ...attempt, workflowId };
 }

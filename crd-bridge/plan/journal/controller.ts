@@ -51,7 +51,13 @@ export function createJournalSweeps(services: Context['services'], deps: DrDeps,
   const metrics = createJournalMetrics(services.metrics.registry);
   if (deps.journal === undefined) return [];
   const { workflows, plans, applications, executions } = deps.caches;
-  const watched = { ...others, drworkflows: workflows, drplans: plans, drapplications: applications, drplanexecutions: executions };
+  const watched = {
+    ...others,
+    drworkflows: workflows,
+    drplans: plans,
+    drapplications: applications,
+    drplanexecutions: executions,
+  };
   const context: Context = { ...deps.journal, services, deps, seen: { copiedAt: Date.now(), problems: {} } };
   metrics.watch(() => buildReport(context));
   return [

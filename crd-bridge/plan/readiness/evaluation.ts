@@ -44,10 +44,7 @@ export interface RunningEvaluation {
   rpo: RpoStatus | undefined;
 }
 
-export type EvaluationState =
-  | RunningEvaluation
-  | { kind: 'done'; facts: ReadinessFacts }
-  | LostEvaluation;
+export type EvaluationState = RunningEvaluation | { kind: 'done'; facts: ReadinessFacts } | LostEvaluation;
 
 /** It will have no result. */
 interface LostEvaluation {

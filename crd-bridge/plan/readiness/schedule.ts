@@ -36,7 +36,10 @@ export function digestReadinessInputs(plan: DRPlan, deps: Pick<DrDeps, 'caches' 
         .map(({ name, status, reason }) => `${name}/${status}/${reason}`)
         .join() || undefined,
     owed: describeOwedByOpposite(deps.caches, plan).length || undefined,
-    moved: findOwningApplication(plan) && deps.caches.plans.get(plan.metadata.namespace, plan.spec.reversedBy?.[0] ?? '')?.status?.lastExecutionRef,
+    moved:
+      findOwningApplication(plan) &&
+      deps.caches.plans.get(plan.metadata.namespace, plan.spec.reversedBy?.[0] ?? '')?.status
+        ?.lastExecutionRef,
     request: readRequest(plan),
   };
   return sha256(canonicalJson(inputs)).slice(0, 16);

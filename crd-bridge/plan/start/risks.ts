@@ -90,7 +90,15 @@ async function checkRevertRisks(
     (isUndoRisk(entry) || !(hasUnread || (hasTerraform && parseRisk(entry).reason === 'DestroysResource')));
   return checkConsent(
     accept,
-    [...listRevertRisks(deps, target, snapshot), ...missing, ...contested, ...silent.flat(), ...blocked, ...kept, ...earlier],
+    [
+      ...listRevertRisks(deps, target, snapshot),
+      ...missing,
+      ...contested,
+      ...silent.flat(),
+      ...blocked,
+      ...kept,
+      ...earlier,
+    ],
     isChecked,
   );
 }

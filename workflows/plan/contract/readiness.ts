@@ -46,10 +46,7 @@ export interface ReadinessActivities {
 /** The value that the seal of an input covers. It never equals that of a result, which has the same purpose. */
 export const sealedReadinessInput = ({ seal: _, ...input }: ReadinessInput): unknown => ({ input });
 
-export const sealedReadinessResult = (
-  workflowId: string,
-  outcome: unknown,
-): unknown => ({
+export const sealedReadinessResult = (workflowId: string, outcome: unknown): unknown => ({
   workflowId,
   outcome,
 });

@@ -11,4 +11,8 @@ export interface SurveyScope {
 }
 
 /** @throws KubeError if the site does not answer */
-export declare function surveySite(kube: KubeClient, scope: SurveyScope, signal: AbortSignal): Promise<SiteSurvey>;
+export declare function surveySite(
+  kube: KubeClient,
+  scope: SurveyScope,
+  signal: AbortSignal,
+): Promise<SiteSurvey>;

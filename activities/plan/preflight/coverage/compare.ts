@@ -9,7 +9,9 @@ import {
   nameOwner,
   nameWorkload,
   podSpecOf,
-  type Workload, withoutRegistry } from '../../../../api/plan/workloads.js';
+  type Workload,
+  withoutRegistry,
+} from '../../../../api/plan/workloads.js';
 
 /** A step that may write at the destination, but whose writes only a run shows. */
 export interface UnknownStep {
