@@ -21,3 +21,16 @@ export async function forEachWithLimit<T>(
   await Promise.all(Array.from({ length: limit }, runSlot));
   if (errors.length > 0) throw errors[0];
 }
+
+/** Like {@link forEachWithLimit}, and returns the results in the order of the items. */
+export async function mapWithLimit<T, Result>(
+  items: readonly T[],
+  limit: number,
+  body: (item: T) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  await forEachWithLimit([...items.entries()], limit, async ([index, item]) => {
+    results[index] = await body(item);
+  });
+  return results;
+}

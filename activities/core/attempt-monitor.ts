@@ -20,6 +20,8 @@ export interface AttemptMonitor {
   beforeEffect(): void;
   /** Set while the attempt waits for a target that does not answer. It then sends fewer heartbeats under load. */
   isStalled: boolean;
+  /** Starts the timeout again, with at most `maxMs`. */
+  restartTimeout(maxMs: number): void;
   /** Times the attempt out now. */
   expire(): void;
   stop(): void;
@@ -69,7 +71,7 @@ export function startAttemptMonitor(options: {
     heartbeatTimer = setTimeout(beat, pauseMs(monitor.isStalled));
   };
   let heartbeatTimer = setTimeout(beat, pauseMs());
-  const endTimeout = startLongTimer(options.timeoutMs, () => abort('timeout'));
+  let endTimeout = startLongTimer(options.timeoutMs, () => abort('timeout'));
   const onCancel = (): void => abort(toAbortReason(context.cancellationDetails));
   context.cancellationSignal.addEventListener('abort', onCancel, { once: true });
   if (context.cancellationSignal.aborted) onCancel();
@@ -79,6 +81,12 @@ export function startAttemptMonitor(options: {
     deadline: Date.now() + options.timeoutMs,
     effectBegan: false,
     isStalled: false,
+    restartTimeout(maxMs) {
+      const ms = Math.min(options.timeoutMs, maxMs);
+      endTimeout();
+      endTimeout = startLongTimer(ms, () => abort('timeout'));
+      monitor.deadline = Date.now() + ms;
+    },
     expire: () => abort('timeout'),
     beforeEffect() {
       if (superseded?.aborted === true) throw new StaleAttempt(String(superseded.reason));

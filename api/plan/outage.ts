@@ -7,6 +7,9 @@ export const SILENCE_MS = 3_000;
 /** The time that a step with emergency settings has beyond its limit, to stop its work. */
 export const STOP_GRACE_MS = 3_000;
 
+/** For this long, progress on many objects starts the limit of such a step again. */
+export const MAX_RENEWAL_MS = 600_000;
+
 /** Such a step ends within its limit plus this. */
 export const EMERGENCY_OVERRUN_MS = 5_000;
 /** An emergency step waits at most this part of its limit before each of its activities falls back. */

@@ -1,4 +1,5 @@
-/** The kinds that make up an application, as `drover init` and the coverage check read them. */
+/** The kinds that make up an application, as `drover init`, the coverage check and the Workloads action read them. */
+import { API_VERSION } from '../core/group.js';
 import type { ObjectMeta } from '../core/schema.js';
 
 export const WORKLOAD_TYPES = [
@@ -7,6 +8,49 @@ export const WORKLOAD_TYPES = [
   { apiVersion: 'apps/v1', kind: 'DaemonSet' },
   { apiVersion: 'batch/v1', kind: 'CronJob' },
 ] as const;
+
+export interface ObjectType {
+  apiVersion: string;
+  kind: string;
+}
+
+export const CRON_JOB = { apiVersion: 'batch/v1', kind: 'CronJob' };
+export const ROLLOUT = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' };
+export const SCALED_OBJECT = { apiVersion: 'keda.sh/v1alpha1', kind: 'ScaledObject' };
+export const SCALED_JOB = { apiVersion: 'keda.sh/v1alpha1', kind: 'ScaledJob' };
+
+/** The kinds with a scale that are known without discovery. Their count is in `spec.replicas`, and is 1 by default. */
+export const SCALABLE_TYPES: readonly ObjectType[] = [
+  ...['Deployment', 'StatefulSet', 'ReplicaSet'].map((kind) => ({ apiVersion: 'apps/v1', kind })),
+  { apiVersion: 'v1', kind: 'ReplicationController' },
+  ROLLOUT,
+];
+
+/** The kinds that are suspended or paused. */
+export const SWITCHED_TYPES: readonly ObjectType[] = [CRON_JOB, SCALED_OBJECT, SCALED_JOB];
+
+/** The kinds that Stop and Start only read, besides pods. */
+export const OBSERVED_TYPES: readonly ObjectType[] = [
+  { apiVersion: 'batch/v1', kind: 'Job' },
+  { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler' },
+];
+
+export const ENTRY_POINT_TYPES: readonly ObjectType[] = [
+  { apiVersion: 'v1', kind: 'Service' },
+  { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress' },
+  ...['HTTPRoute', 'GRPCRoute'].map((kind) => ({ apiVersion: 'gateway.networking.k8s.io/v1', kind })),
+  { apiVersion: 'route.openshift.io/v1', kind: 'Route' },
+];
+
+export const applicationKeyOf = (
+  namespace: string,
+  name: string,
+): ObjectType & { namespace: string; name: string } => ({
+  apiVersion: API_VERSION,
+  kind: 'DRApplication',
+  namespace,
+  name,
+});
 
 export interface Reference {
   name?: string | undefined;

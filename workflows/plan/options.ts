@@ -6,6 +6,7 @@ import type { SendTask } from './action/calls.js';
 import type { RunBounds } from './contract.js';
 import type { ActionOutcome, ActionTask, SettleCause, WorkerActivities } from './contract/tasks.js';
 import { activityRoute, withFallback, withLastResort } from './action/site.js';
+import { MAX_RENEWAL_MS } from '../../api/plan/outage.js';
 
 /**
  * Extra time that the server allows beyond an attempt's timeout, so that the attempt can end itself and return its
@@ -55,7 +56,10 @@ export function actionActivities(
   return proxyActivities<WorkerActivities>({
     ...activityRoute(task, queueOf(task)),
     startToCloseTimeout:
-      action.timeoutMs + SERVER_GRACE_MS + (task.run.journal?.mode === 'Required' ? JOURNAL_WAIT_MS : 0),
+      action.timeoutMs +
+      SERVER_GRACE_MS +
+      (task.limitMs === undefined ? 0 : MAX_RENEWAL_MS) +
+      (task.run.journal?.mode === 'Required' ? JOURNAL_WAIT_MS : 0),
     ...(scheduleToCloseMs !== undefined && { scheduleToCloseTimeout: scheduleToCloseMs }),
     heartbeatTimeout: heartbeatTimeoutOf(task),
     cancellationType: abandonOnCancel

@@ -17,6 +17,7 @@ import { createNotifyHandler } from './notify/notify.js';
 import { createKubernetesResourceHandler } from './objects/kubernetes-resource.js';
 import { createPlacementHandler } from './placement/placement.js';
 import { createWaitHandler } from './wait/wait.js';
+import { workloadsHandler } from './workloads/workloads.js';
 
 export interface HandlerDeps {
   /** Restricts the hosts that actions may reach, for HTTP requests and other clusters. */
@@ -57,4 +58,5 @@ export const HANDLERS: Handlers<typeof ACTIONS> = {
   Failover: () => createPlacementHandler('Failover', createWatchPool()),
   Relocate: () => createPlacementHandler('Relocate', createWatchPool()),
   Exec: ({ egress, followTimes }) => createExecHandler(egress, followTimes),
+  Workloads: () => workloadsHandler,
 };

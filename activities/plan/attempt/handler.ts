@@ -55,6 +55,13 @@ export interface Attempt {
   signal: AbortSignal;
   /** When this attempt times out, in Unix milliseconds. */
   deadline: number;
+  /**
+   * Call it when the target has answered for one of many objects. The limit of an emergency step then starts again, so
+   * that it ends a step on a silent target, and not one that makes progress (S3.69). Absent outside a run.
+   *
+   * @returns the new deadline
+   */
+  renewLimit?: (() => number) | undefined;
   /** Client for the cluster to act on, with the run's identity or that of the action's `target`. */
   kube: KubeClient;
   /** The identity of {@link Attempt.kube}, for messages. */

@@ -8,10 +8,11 @@
  * | either, with emergency settings | the step's time limit and the grace period are used up | ends the action |
  *
  * Only time within attempts and retry delays is counted, and none while the management cluster does not answer. An
- * outage of Drover itself therefore delays a step and does not use up its limit.
+ * outage of Drover itself therefore delays a step and does not use up its limit. Neither does work on many objects, for
+ * which the handler renews the limit as long as it makes progress.
  */
 import { setMaxListeners } from 'node:events';
-import { SILENCE_MS, STOP_GRACE_MS } from '../../../api/plan/outage.js';
+import { MAX_RENEWAL_MS, SILENCE_MS, STOP_GRACE_MS } from '../../../api/plan/outage.js';
 import type { Unreachable } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
@@ -48,6 +49,8 @@ export interface AttemptLimits {
   beginCall: BeginCall;
   onTarget: (kube: KubeClient, peer: Peer) => KubeClient;
   onManagement: (kube: KubeClient) => KubeClient;
+  /** Starts the limit of an emergency step again, and returns the attempt's deadline. */
+  renew: () => number;
   /** Sends the state of the target to status without further delay. */
   report: () => void;
   /** Call it before `stop` if the attempt has not succeeded. */
@@ -76,6 +79,7 @@ export function startAttemptLimits(setup: LimitsSetup): AttemptLimits {
   setMaxListeners(0, cutOff.signal);
   const allowedMs = Math.max(MIN_ATTEMPT_MS, series.limitLeft() + STOP_GRACE_MS);
   const found = { isOverLimit: false, hasWritten: false };
+  const renewableUntil = Date.now() + MAX_RENEWAL_MS;
 
   const timer = setInterval(() => {
     reporter.poll();
@@ -102,6 +106,13 @@ export function startAttemptLimits(setup: LimitsSetup): AttemptLimits {
     beginCall: target.begin,
     onTarget: (kube, peer) => limit(kube, () => target.begin(peer)),
     onManagement: (kube) => (task.limitMs === undefined ? kube : limit(kube, clock.timeCall)),
+    renew() {
+      const hasEnded = cutOff.signal.aborted || monitor.signal.aborted;
+      if (task.limitMs === undefined || hasEnded || Date.now() > renewableUntil) return monitor.deadline;
+      clock.restart();
+      if (role === 'effect') monitor.restartTimeout(series.timeLeft());
+      return monitor.deadline;
+    },
     checkManagement: management.check,
     report: reporter.flush,
     stop() {
@@ -152,6 +163,7 @@ interface WorkClock {
   /** Notes the start of a call, and returns the function that notes its end. */
   timeCall: () => () => void;
   pause: (ms: number) => void;
+  restart: () => void;
   elapsedMs: () => number;
   untilLastCallMs: () => number;
 }
@@ -171,6 +183,10 @@ function createWorkClock(): WorkClock {
       return noteCall;
     },
     pause: (ms) => (pausedMs += ms),
+    restart() {
+      calls = { first: Date.now(), last: Date.now() };
+      pausedMs = 0;
+    },
     elapsedMs: () => since(Date.now()),
     untilLastCallMs: () => since(calls?.last ?? 0),
   };

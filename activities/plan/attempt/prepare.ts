@@ -166,6 +166,7 @@ export async function prepareAttempt(
     round: inherited.round,
     signal: monitor.signal,
     deadline: monitor.deadline,
+    renewLimit: limits.renew,
     ...confineAccess({ kube, server, policy }, task, deps),
     identity: who,
     ...planAccess,

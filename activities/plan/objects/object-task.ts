@@ -11,6 +11,8 @@ export interface SelectedObject {
   by: string;
   /** The object as it was then. */
   object: KubeObject;
+  /** Its count then, if that has been read. */
+  replicas?: number;
   /** Another client is known to have deleted it since. */
   isGone?: boolean;
   /** Delete only. An earlier attempt may have deleted it. */

@@ -6,6 +6,9 @@ import type { KubeClient } from '../../../kube/client.js';
 import { isKindNotFound, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
+/** The requests that one action has in flight when it handles many objects. */
+export const CONCURRENT_REQUESTS = 16;
+
 /** Metadata that the server owns. */
 const SERVER_METADATA = new Set([
   'creationTimestamp',

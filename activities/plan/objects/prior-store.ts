@@ -105,11 +105,17 @@ async function loadState(
   const isOld = prior.sealState.kind !== 'sealed';
   if (after?.sealState.kind !== 'sealed' && after !== undefined && !(isUnknown && isOld))
     return forged(keyOf(owner, found.metadata.name));
+  const entries = after === undefined ? [] : (JSON.parse(after.json) as AfterDocument[]);
+  // Only a seal vouches for prior state.
+  const added = after?.sealState.kind === 'sealed' ? entries.flatMap((entry) => entry.found ?? []) : [];
+  const captured = (JSON.parse(prior.json) as PriorDocument[]).filter(
+    ({ key }) => !added.some((one) => isSameKey(one.key, key)),
+  );
   return {
     ok: true,
     state: {
-      documents: JSON.parse(prior.json) as PriorDocument[],
-      after: after === undefined ? [] : (JSON.parse(after.json) as AfterDocument[]),
+      documents: [...captured, ...added],
+      after: entries.filter((entry) => entry.found === undefined),
     },
   };
 }
@@ -234,7 +240,11 @@ async function addAfter(
   if (found === undefined || !isPriorSecretOwnedBy(found, owner)) return;
   const before = await readAfterState(deps, owner, found);
   const known = before?.sealState.kind === 'sealed' ? (JSON.parse(before.json) as AfterDocument[]) : [];
-  const others = known.filter((one) => !after.some((other) => isSameKey(one.key, other.key)));
+  const isReplaced = (one: AfterDocument): boolean =>
+    after.some(
+      (next) => isSameKey(one.key, next.key) && (one.found === undefined || next.found !== undefined),
+    );
+  const others = known.filter((one) => !isReplaced(one));
   const json = canonicalJson([...others, ...after]);
   const packed = packPriorPart('after', json);
   const entries = sealedEntries(owner, 'after', { ...packed, json }, sealer);

@@ -24,6 +24,10 @@ export interface PriorDocument {
   claims?: string[];
   /** Recorded when the action may already have run, so an undo must not restore it. */
   isLate?: true;
+  /** The action has left it at zero, but has resumed its autoscaler, so an undo stops it at any count. */
+  startsOnDemand?: true;
+  /** The action should have started it, but it did not exist. */
+  isMissing?: true;
   /** For a write to a subresource: its `status` or `spec.replicas`, as a part of an object. */
   part?: { subresource: Subresource; value: Record<string, unknown> };
 }
@@ -40,6 +44,8 @@ export interface AfterDocument {
   /** The selected object was gone before the action reached it, so there is nothing to undo. */
   untouched?: true;
   move?: RecordedMove;
+  /** An object that the action has found after its capture. The store returns it among the prior documents. */
+  found?: PriorDocument;
 }
 
 /** The request of an evacuation to one application (P28.6). */

@@ -120,6 +120,7 @@ function isUnrelated({ step: { body }, result }: CheckedStep, later: CheckedStep
   const { type, server, writes, findings } = result;
   const isElsewhere = server !== undefined && server !== later.result.server;
   const { resource, wait } = body.action;
+  if (type === 'Workloads') return isElsewhere || writes.length === 0;
   // A write of a status creates and deletes nothing, even if its manifest is known only in a run.
   if (type === 'KubernetesResource')
     return (

@@ -19,7 +19,7 @@ import { dryRunWrite } from '../actions/objects/dry-run.js';
 import { isClaim, readIfAllowed } from '../actions/objects/losses/claims.js';
 import { checkStaleClaim, decideReuse, describeRewrite } from '../actions/objects/losses/kept-objects.js';
 import { buildLossRefusal, buildTaskCheck, previewTasks } from '../actions/objects/losses/tasks.js';
-import { isSameKey } from '../objects/objects.js';
+import { CONCURRENT_REQUESTS, isSameKey } from '../objects/objects.js';
 import { acceptedFinding, untriedFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
@@ -31,6 +31,7 @@ import { mayCreate, type ObjectTask } from '../objects/object-task.js';
 import { checkPriorStateSize } from '../objects/prior-store.js';
 import { explainAway, listLatestWrites, predictTask } from './predicted.js';
 import type { PredictedWrite } from './predicted.js';
+import { mapWithLimit } from '../../../runtime/concurrency.js';
 
 /** Dry-runs an action's writes, and adds the results to `findings`. */
 export async function dryRunActionWrites(
@@ -42,14 +43,17 @@ export async function dryRunActionWrites(
   const predicted = [...earlier];
   const objects = tasks.map(({ object }) => object);
   const losses = await findLosses(tasks, attempt, predicted);
-  for (const task of tasks) {
+  const trials = tasks.map((task) => {
     const own = predictTask(task, attempt.action);
-    predicted.push(...own.slice(0, -1));
-    findings.push(...(await tryWrite(task, objects, attempt, predicted)));
-    findings.push(...findPlannedConflicts(task, predicted));
-    predicted.push(...own.slice(-1));
-  }
-  findings.push(...losses);
+    const before = [...predicted, ...own.slice(0, -1)];
+    predicted.push(...own);
+    return { task, before };
+  });
+  const results = await mapWithLimit(trials, CONCURRENT_REQUESTS, async ({ task, before }) => [
+    ...(await tryWrite(task, objects, attempt, before)),
+    ...findPlannedConflicts(task, before),
+  ]);
+  findings.push(...results.flat(), ...losses);
   const tooLarge = await findTooLarge(tasks, attempt);
   if (tooLarge !== undefined) findings.push(tooLarge);
 }

@@ -119,7 +119,7 @@ async function findRisks(options: RiskCheckOptions): Promise<PlanRisks> {
 /** Without a gate, only the manifests matter, for what they delete, and after a takeover all writes of objects. */
 function listStepsToLeaveOut({ snapshot, isPartial = false, writtenFor }: RiskCheckOptions): Set<string> {
   const matters = (action: Action): boolean =>
-    (writtenFor === undefined ? action.resource : operationOf(action)) !== undefined;
+    (writtenFor === undefined ? (action.resource ?? action.workloads) : operationOf(action)) !== undefined;
   return new Set(
     [...listPlannedSteps(snapshot)]
       .filter((step) => isTaken(step) && (isPartial || !matters(step.body.action)))
@@ -128,7 +128,7 @@ function listStepsToLeaveOut({ snapshot, isPartial = false, writtenFor }: RiskCh
 }
 
 const hasUnreadObjects = ({ result: { type, findings } }: CheckedStep): boolean =>
-  type === 'KubernetesResource' &&
+  (type === 'KubernetesResource' || type === 'Workloads') &&
   findings.some(
     ({ level, verdict = 'passed', unaccepted }) =>
       unaccepted === undefined && (level === 'untried' || level === 'problem' || verdict !== 'passed'),

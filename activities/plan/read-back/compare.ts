@@ -56,6 +56,7 @@ export function isUnrepeatable(write: RecordedWrite, later: readonly RecordedWri
  */
 export function mayFence(write: RecordedWrite): boolean {
   if (write.action.emergency?.catchUp === true || write.kind === 'Deleted') return true;
+  if (write.action.workloads?.operation === 'Start') return false;
   if (write.kind === 'Created') return /(Policy|Fence)$/.test(write.key.kind);
   return !listRequested(write, { object: write.prior.object }).some(
     ({ field, requested }) => field === REPLICAS && isPositive(requested),
@@ -104,6 +105,7 @@ export function isTransient({ key, source, action, ...write }: RecordedWrite): b
     action.hookType !== undefined ||
     action.resource?.readBack === false ||
     (write.kind === 'Created' && (key.kind === 'Job' || key.kind === 'Pod')) ||
+    (write.kind === 'Changed' && write.prior.startsOnDemand === true) ||
     // A controller owns the status.
     (write.kind === 'Changed' && write.prior.part?.subresource === 'status')
   );

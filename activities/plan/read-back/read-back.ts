@@ -10,14 +10,14 @@ import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
 import { writesToOwnCluster } from '../../../api/plan/undo/other-cluster.js';
 import { describeKey } from '../../../kube/object.js';
-import { forEachWithLimit } from '../../../runtime/concurrency.js';
+import { mapWithLimit, forEachWithLimit } from '../../../runtime/concurrency.js';
 import { effectOwnerOf } from '../../../workflows/plan/contract.js';
 import type { ReadBackInput, SiteReadings } from '../../../workflows/plan/contract/read-back.js';
 import { findCreatingDrill } from '../actions/objects/drill-objects.js';
 import type { LossCheck } from '../actions/objects/losses/check.js';
 import type { SnapshotStore } from '../attempt/snapshots.js';
 import { getObjectIfServed } from '../objects/objects.js';
-import type { PriorStore } from '../objects/prior.js';
+import type { PriorState, PriorStore } from '../objects/prior.js';
 import { mayScaleToZero } from './autoscalers.js';
 import {
   compareWithFound,
@@ -38,6 +38,7 @@ import { isNamespace } from '../../../api/plan/undo/contents.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import { compareWithLive, describeObject, repeatCheck } from './live-site.js';
 import { probeTarget } from './probe.js';
+import { isStopped } from '../../../api/plan/effects/stops.js';
 
 export interface ReadBackDeps extends TargetDeps {
   snapshots: SnapshotStore;
@@ -47,7 +48,7 @@ export interface ReadBackDeps extends TargetDeps {
 
 /** An action with its records. One of another site has no cluster, because only that site's workers may connect. */
 type LoadedAction = { source: WritingAction; site: string | undefined } & (
-  | { cluster: ActionCluster; writes: RecordedWrite[]; reading?: Reading | undefined }
+  | { cluster: ActionCluster; writes: RecordedWrite[]; readings: Reading[] }
   | { cause: string }
 );
 
@@ -93,7 +94,7 @@ export async function readBack(
         : [],
     );
 
-  const readings = [...listUnread(site), ...actions.flatMap((one) => ('writes' in one && one.reading) || [])];
+  const readings = [...listUnread(site), ...actions.flatMap((one) => ('writes' in one ? one.readings : []))];
   const deletesNamespace = actions.some(
     (one) => 'writes' in one && one.writes.some(({ kind, key }) => kind === 'Deleted' && isNamespace(key)),
   );
@@ -153,7 +154,7 @@ async function loadAction(source: WritingAction, context: Context): Promise<Load
         cluster: cluster.host || undefined,
         ...(source.isCheck && (await repeatCheck({ run, source, body }, cluster, context))),
       };
-      return { source, site, writes: [], cluster, reading: isLive ? reading : undefined };
+      return { source, site, writes: [], cluster, readings: isLive ? [reading] : [] };
     }
     if (context.input.isPreview === true && body.action.accept !== undefined) {
       const view = {
@@ -169,10 +170,50 @@ async function loadAction(source: WritingAction, context: Context): Promise<Load
       context.accepted.set(source, body.action.accept.map(render));
     }
     const writes = listRecordedWrites(source, body.action, found?.state);
-    return { source, site, writes, cluster: await context.open(run, source, body) };
+    const cluster = await context.open(run, source, body);
+    return {
+      source,
+      site,
+      writes,
+      cluster,
+      readings: await readMissing(source, found?.state, cluster, context),
+    };
   } catch (error) {
     return { source, site, cause: context.explain(error) };
   }
+}
+
+/** What a Start did not find ends the recovery, but only once the run has done all else, and until it runs (S18.6). */
+function readMissing(
+  source: WritingAction,
+  state: PriorState | undefined,
+  cluster: ActionCluster,
+  { input, explain }: Context,
+): Promise<Reading[]> {
+  const isInEffect =
+    input.expects === 'written' &&
+    input.isPreview !== true &&
+    (source.isUndone ?? source.isEarlierAttempt) !== true;
+  const missing = isInEffect ? (state?.documents ?? []).filter(({ isMissing }) => isMissing) : [];
+  return mapWithLimit(missing, CONCURRENCY, async ({ key }): Promise<Reading> => {
+    const { execution, at, name } = source;
+    const named = { execution, at, name, object: describeObject(key, cluster) };
+    try {
+      const found = await cluster.read((kube, signal) => getObjectIfServed(kube, key, signal));
+      if (found !== undefined && !isStopped(found)) return { ...named, result: 'Ignored' };
+      const detail = `the inventory has it, and it is not ${found === undefined ? 'deployed' : 'started'}`;
+      return {
+        ...named,
+        result: 'Undone',
+        detail,
+        endsRecovery: true,
+        isPartial: true,
+        isUndeployed: found === undefined || undefined,
+      };
+    } catch (error) {
+      return notChecked(source, explain(error), named.object);
+    }
+  });
 }
 
 interface ObjectWrites {

@@ -2,7 +2,7 @@
 import type { Comparison } from '../../../api/plan/read-back/types.js';
 import { acceptRecreated, hasRecordedContent } from '../actions/objects/undo/recreate.js';
 import { findRenamingController } from '../actions/objects/recreated.js';
-import { describeFields } from './compare.js';
+import { replicasOf, describeFields } from './compare.js';
 import { isSame, isTerminating, listChanges, REPLICAS } from './recorded-write.js';
 import type { LiveObject, RecordedWrite, WriteOf } from './recorded-write.js';
 import { MAX_ACCEPT_ENTRIES } from '../../../api/plan/consent.js';
@@ -93,6 +93,8 @@ function forecastRestore(write: WriteOf<'Changed'>, { live, restored, isDrill }:
   const isSameObject = live?.object.metadata.uid === prior.object.metadata.uid;
   if (!isSameObject && prior.selectedBy !== undefined) return { forecast: 'Nothing', detail: 'it is gone' };
   if (live === undefined) return conflict(write, 'another client has deleted it');
+  if (prior.startsOnDemand === true && (replicasOf(live.scale ?? live.object) ?? 0) !== 0)
+    return { forecast: 'Restore', detail: REPLICAS };
   const open = listChanges(write, live)
     .map((one) => (restored.has(one.field) ? { ...one, found: restored.get(one.field) } : one))
     .filter((one) => !isSame(one.found, one.prior));

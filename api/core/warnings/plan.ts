@@ -497,6 +497,11 @@ export const PLAN_WARNINGS = {
     'A Delete by selector, or an action with `allowEmpty`, finds no object.',
     'It succeeds without a write.',
   ],
+  NotInInventory: [
+    'Harmless',
+    'A Start has no inventory, or finds a workload that the inventory lacks.',
+    'It starts the workload at its minimum, or leaves it stopped, and says so.',
+  ],
   NoClusterMatches: [
     'WrongResult',
     'A subscriber or an override matches no ManagedCluster.',

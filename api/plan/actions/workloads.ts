@@ -4,14 +4,18 @@ import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { checkName } from '../validate/names.js';
 import { isTemplated } from '../validate/sample.js';
-import type { ActionDescriptor } from './descriptor.js';
+import type { FieldPolicyResult, ActionDescriptor } from './descriptor.js';
+import type { Policy } from '../policy.js';
+import { SCALABLE_TYPES, SWITCHED_TYPES } from '../workloads.js';
 
 /** `Kind/name` or `namespace/Kind/name`. */
 export const OBJECT_ENTRY = /^([a-z0-9][a-z0-9-]*\/)?[A-Z][A-Za-z0-9]*\/[^/\s]+$/;
 
+const OPERATIONS = ['Stop', 'Start'] as const;
+
 const workloadsActionSchema = z
   .object({
-    operation: z.enum(['Stop', 'Start']).describe('Stop or Start.'),
+    operation: z.enum(OPERATIONS).describe('Stop or Start.'),
     namespaces: z.array(z.string().min(1).max(253)).min(1).max(64).describe('Namespaces of the workloads.'),
     exclude: z
       .array(z.string().min(1).max(512))
@@ -24,7 +28,7 @@ const workloadsActionSchema = z
       .max(253)
       .optional()
       .describe(
-        "DRApplication whose inventory gives Start its counts. Default: each autoscaler's minimum, or 1.",
+        "DRApplication whose inventory gives Start its counts (default: an autoscaler's minimum, or 1), and whose data entries account for pods.",
       ),
   })
   .describe('Stops or starts all workloads of some namespaces.');
@@ -35,12 +39,14 @@ export const workloads = {
   field: 'workloads',
   schema: workloadsActionSchema,
   title: 'The workloads (type Workloads).',
-  preflight: 'inspect',
-  captures: true,
+  preflight: 'writes',
+  operations: OPERATIONS,
+  undoesPatch: true,
   targetable: true,
   timeoutMs: 900_000,
   names: { application: 'subdomain' },
   check: checkWorkloads,
+  refusals: checkWorkloadsPolicy,
   summary: summarizeWorkloads,
 } as const satisfies ActionDescriptor<WorkloadsAction>;
 
@@ -59,6 +65,17 @@ function checkWorkloads(block: WorkloadsAction, _step: StepFields, path: string)
     ),
     ...checkName(application, `${path}.application`, 'subdomain'),
   ];
+}
+
+/** Only a run knows which kinds there are, and checks each object. */
+function checkWorkloadsPolicy({ namespaces }: WorkloadsAction, policy: Policy): FieldPolicyResult[] {
+  return namespaces.map((namespace, index) => {
+    const refusals = [...SCALABLE_TYPES, ...SWITCHED_TYPES].map((type) =>
+      policy.refuseObject({ ...type, metadata: { namespace, name: '*' } }, 'Patch'),
+    );
+    const isOpen = isTemplated(namespace) || refusals.includes(undefined);
+    return { at: `workloads.namespaces[${index}]`, why: isOpen ? undefined : refusals[0] };
+  });
 }
 
 function summarizeWorkloads({ namespaces, exclude = [] }: WorkloadsAction): string {

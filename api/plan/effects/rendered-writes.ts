@@ -12,6 +12,7 @@ import { isPassive } from '../undo/action-effect.js';
 import { listManifestFields, WHOLE_OBJECT, type FieldPath } from './fields.js';
 import type { WriteRoute } from './recorded.js';
 import { groupOf, UNKNOWN, type WriteTarget } from './targets.js';
+import { SCALABLE_TYPES, SWITCHED_TYPES, CRON_JOB } from '../workloads.js';
 
 export interface RenderedWrite {
   target: WriteTarget;
@@ -42,6 +43,7 @@ export function renderWrites(action: Action, scope: RenderScope, planNamespace: 
   const render = createRenderer(action, scope, planNamespace);
   const { text, target } = render;
   if (action.resource !== undefined) return renderManifestWrites(action, action.resource, render);
+  if (action.workloads !== undefined) return renderWorkloadsWrites(action.workloads, render);
   if (descriptor.operations !== undefined)
     return [
       { target: target(action.type, text(block.namespace), text(block.name)), via: 'object', ...ALL_FIELDS },
@@ -80,6 +82,26 @@ function createRenderer(action: Action, scope: RenderScope, planNamespace: strin
       name: toPart(name || UNKNOWN),
     }),
   };
+}
+
+/** Only a run knows the names, as with a selector. */
+function renderWorkloadsWrites(
+  { namespaces }: NonNullable<Action['workloads']>,
+  { text, target }: Renderer,
+): RenderedWrite[] {
+  return namespaces.flatMap((namespace) =>
+    [...SCALABLE_TYPES, ...SWITCHED_TYPES].map((type): RenderedWrite => {
+      const isScaled = SCALABLE_TYPES.includes(type);
+      const pause = type === CRON_JOB ? ['spec', 'suspend'] : ['metadata', 'annotations'];
+      return {
+        target: { ...target(type.kind, text(namespace), UNKNOWN), group: groupOf(type.apiVersion) },
+        via: 'object',
+        fields: [isScaled ? ['spec', 'replicas'] : pause],
+        replacesAll: false,
+        isUnmarked: isScaled,
+      };
+    }),
+  );
 }
 
 function renderManifestWrites(

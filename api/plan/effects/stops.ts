@@ -25,10 +25,10 @@ const isStopValue = (field: FieldPath, value: unknown): boolean =>
 
 const isStoppedByDeletion = (kind: unknown): boolean => WORKLOAD_KINDS.includes(kind);
 
-/** A Patch that sets nothing but such values, or a Delete of nothing but workloads. */
+/** A Stop, a Patch that sets nothing but such values, or a Delete of nothing but workloads. */
 export function isPlainStop(body: Pick<ActionBody, 'action' | 'params' | 'passed'>): boolean {
   const operation = operationOf(body.action);
-  if (operation !== 'Patch' && operation !== 'Delete') return false;
+  if (operation !== 'Patch' && operation !== 'Delete') return operation === 'Stop';
   const isStop = (document: unknown): boolean =>
     isObject(document) &&
     (operation === 'Patch' ? setsOnly(document, isStopValue) : isStoppedByDeletion(document.kind));

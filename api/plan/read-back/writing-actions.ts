@@ -11,6 +11,7 @@ const OBJECT_TYPES: ReadonlySet<string | undefined> = new Set([
   'Globalization',
   'HelmChart',
   'Subscription',
+  'Workloads',
 ]);
 
 export const isObjectType = (type: string | undefined): boolean => OBJECT_TYPES.has(type);

@@ -205,11 +205,18 @@ export const KUBERNETES_ACTIONS = {
     ],
     NoSubresource: ['The kind has no such subresource.', 'Remove `resource.subresource`.'],
     NotFound: ['The object does not exist.', 'Create it, or correct its name and namespace.'],
-    NothingSelected: ['The selector matches no object.', 'Correct the selector or the namespace.'],
+    NothingSelected: [
+      'The selector matches no object, or a Start finds nothing to start.',
+      'Correct the selector or the namespace.',
+    ],
     NotOurs: ['An object with this name exists, and this action did not create it.', 'Delete or rename it.'],
     NotReady: [
-      'A cluster did not apply the Subscription in time.',
-      'Check that cluster, or raise `timeout`.',
+      'A cluster did not apply the Subscription in time, or a started workload is not ready.',
+      'Check that cluster or workload, or raise `timeout`.',
+    ],
+    UnaccountedPod: [
+      'A pod belongs to no workload that Drover can stop.',
+      'Add its owner to `exclude`, or to `covers` of a data entry.',
     ],
     DropsSelectorKeys: [
       "An Apply would remove keys from a Service's selector, so that it may select the pods of other applications.",

@@ -259,8 +259,8 @@ export const REVERTS = {
       "Restore its ControllerRevision from a backup, use that release, or undo the run's changes yourself.",
     ],
     StillRunning: [
-      'The undo deleted a workload or scaled it to zero, and its pods did not end in time.',
-      'Revert again when they have stopped. If you know that they cannot write, revert with `--skip`.',
+      'A Stop or an undo has stopped a workload, and its pods did not end in time.',
+      'Continue or revert again when they have stopped. If you know that they cannot write, revert with `--skip`.',
     ],
     OtherPod: [
       'A rollback has succeeded, but not in every pod that its action changed.',

@@ -62,6 +62,7 @@ function compileWorkloadWait(
   isReal: boolean,
 ): Pick<ActionInput, 'workloadWaitMs' | 'awaitsOnlyStops'> {
   const rollback = rollbackOf(action);
+  if (action.workloads !== undefined && rollback === undefined) return { workloadWaitMs: timeoutOf(action) };
   const mayStop = rollback === undefined ? mayCreateWorkload(action) : mayStopWorkload(rollback);
   if (!mayScale(action) && !(isReal && mayStop)) return {};
   const workloadWaitMs = findWorkloadWaitMs(snapshot);

@@ -360,6 +360,7 @@ const lacksClusters = (action: ActionInput, { clusterStatuses, phase, effect }: 
 /** Whether the automatic undo of an unobserved action knows where to look for its effect. */
 export const findsOwnEffect = ({ type, clusterStatuses, outputs }: ActionStatus): boolean =>
   type === 'KubernetesResource' ||
+  type === 'Workloads' ||
   type === 'Job' ||
   (clusterStatuses ?? outputs?.planExecutionRef) !== undefined;
 

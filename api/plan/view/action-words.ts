@@ -25,6 +25,8 @@ const VERBS = new Map([
   ['Patch', 'Patches'],
   ['Replace', 'Replaces'],
   ['Delete', 'Deletes'],
+  ['Stop', 'Stops'],
+  ['Start', 'Starts'],
 ]);
 
 const verbOf = (action: Action): string =>
@@ -59,6 +61,7 @@ const SENTENCES: Record<ActionType, (action: Action, summary: string) => string>
   Failover: (_, summary) => `A failover ${summary}`,
   Relocate: (_, summary) => `A relocation ${summary}`,
   Exec: (_, summary) => `Runs ${summary}`,
+  Workloads: (action, summary) => `${verbOf(action)} ${summary}`,
 };
 
 export function describeAction(action: Action): string {

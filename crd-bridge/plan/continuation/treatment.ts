@@ -88,6 +88,9 @@ export function decideTreatment(action: RecordedAction, circumstances: Circumsta
   const effect = effectOf(action);
   if (effect === 'None' || isHarmless(action)) return 'run';
   if (input.type === 'Plan') return action.mayBeRetried === true ? 'undecided' : 'resume';
+  // It finds what is left to do, wherever an earlier attempt has stopped.
+  if (input.type === 'Workloads' && status.phase === 'Failed' && status.reason !== DECISION_NEEDED)
+    return 'resume';
   const canFindEffect = !['HTTP', 'Exec', 'Terraform'].includes(input.type);
   const hasSearched = status.reason === DECISION_NEEDED || status.reason === 'JobDisappeared';
   // A preemption deletes a running Job, and leaves a placement's request behind as an effect.

@@ -117,7 +117,9 @@ export async function awaitOuterRealRun(
     .flatMap((use) => workflowSpecOf(snapshot, use)?.actions ?? []);
   if (
     real === undefined ||
-    !actions.some((action) => hasCustomUndo(action) || action.resource?.subresource !== undefined)
+    !actions.some(
+      (action) => hasCustomUndo(action) || (action.resource?.subresource ?? action.workloads) !== undefined,
+    )
   )
     return undefined;
   return holdExecutionAndRequeue(deps, OUTER_RUN_POLL_MS, revert, {

@@ -203,7 +203,7 @@ function mustCheckRisks(
   if (spec.readiness?.protects !== undefined || spec.objectives?.rpo !== undefined) return true;
   // An only step fails before the first write by itself, unless its manifest has several objects.
   const mayFailLate = (action: Action): boolean =>
-    steps > 1 ? canBeChecked(action) : action.resource !== undefined;
+    steps > 1 ? canBeChecked(action) : (action.resource ?? action.workloads) !== undefined;
   return actions.some(mayFailLate);
 }
 

@@ -13,7 +13,12 @@ import type { ObjectTask } from '../../objects/object-task.js';
 import { createObjectHandler, succeededWithNotes } from './object-handler.js';
 import type { ObjectHandler } from './object-handler.js';
 import type { ObjectPlan, RenderedPlan } from './object-handler.js';
-import { isSameKey, keyFromReference, getObjectIfServed } from '../../objects/objects.js';
+import {
+  CONCURRENT_REQUESTS,
+  isSameKey,
+  keyFromReference,
+  getObjectIfServed,
+} from '../../objects/objects.js';
 import { renderObjectOperation } from './operations.js';
 import { waitForCrdServed } from './crd-served.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
@@ -34,6 +39,7 @@ import { performOnSelected } from './selected-effect.js';
 import { describeSelection, recordOfEmptySelection, selectObjects } from './selection.js';
 import { findMissingNamespace, withoutAbsentObjects } from './absent-objects.js';
 import { withObjectSource } from './object-source.js';
+import { mapWithLimit } from '../../../../runtime/concurrency.js';
 
 /**
  * Handles KubernetesResource actions, which write one or more objects of any kind (KubernetesResourceAction in
@@ -162,12 +168,14 @@ function checkRendered(
 /** Checks all objects for name collisions before creating any, so that the action is not left half done. */
 async function findCollision(tasks: ObjectTask[], attempt: Attempt): Promise<AttemptResult | undefined> {
   if (tasks.length === 1) return undefined;
-  for (const { operation, object } of tasks) {
-    if (operation !== 'Create') continue;
-    const key = keyOf(object);
+  const created = tasks.filter(({ operation }) => operation === 'Create');
+  const effects = await mapWithLimit(created, CONCURRENT_REQUESTS, async ({ object }) => {
     // A kind defined by the manifest itself is not served until its CRD is applied.
-    const found = await getObjectIfServed(attempt.kube, key, attempt.signal);
-    const effect = found === undefined ? undefined : checkCreateCollision(found, object, attempt);
+    const found = await getObjectIfServed(attempt.kube, keyOf(object), attempt.signal);
+    attempt.renewLimit?.();
+    return found === undefined ? undefined : checkCreateCollision(found, object, attempt);
+  });
+  for (const effect of effects) {
     if (effect?.kind === 'failed') return effect;
     if (effect?.kind === 'retry') return { ...effect, round: 'Unclear' };
   }

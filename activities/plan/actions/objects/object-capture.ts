@@ -5,20 +5,32 @@ import type { Attempt } from '../../attempt/handler.js';
 import { listFieldOwners } from './field-owners.js';
 import { isAppliedBy } from './managed-fields.js';
 import type { ObjectTask } from '../../objects/object-task.js';
-import { getObjectIfServed } from '../../objects/objects.js';
+import { CONCURRENT_REQUESTS, getObjectIfServed } from '../../objects/objects.js';
 import { checkPriorStateSize } from '../../objects/prior-store.js';
 import type { PriorDocument } from '../../objects/prior.js';
 import { readSubresourcePart } from './subresource.js';
 import { isCreatedByDrill } from './drill-objects.js';
 import { listExistingClaims } from './drill-set-claims.js';
+import { mapWithLimit } from '../../../../runtime/concurrency.js';
 
 /** Reads the current state of the tasks' objects, in the form in which it is recorded. */
 export async function readPriorDocuments(
   tasks: readonly ObjectTask[],
-  { kube, manager, signal, task }: Pick<Attempt, 'kube' | 'manager' | 'signal' | 'task'>,
+  {
+    kube,
+    manager,
+    signal,
+    task,
+    renewLimit,
+  }: Pick<Attempt, 'kube' | 'manager' | 'signal' | 'task' | 'renewLimit'>,
 ): Promise<PriorDocument[]> {
-  const documents: PriorDocument[] = [];
-  for (const { object, operation, patchType, selected, subresource } of tasks) {
+  async function read({
+    object,
+    operation,
+    patchType,
+    selected,
+    subresource,
+  }: ObjectTask): Promise<PriorDocument> {
     const key = keyOf(object);
     const { apiVersion, kind } = key;
     const live = selected?.object ?? (await getObjectIfServed(kube, key, signal));
@@ -29,12 +41,15 @@ export async function readPriorDocuments(
       (live.metadata.deletionTimestamp !== undefined || isCreatedByDrill(live, { task }));
     const found = mayCreate && isReplaced ? undefined : live;
     const value =
-      subresource && found && (await readSubresourcePart(kube, key, { subresource, signal }, found));
+      selected?.replicas === undefined
+        ? subresource && found && (await readSubresourcePart(kube, key, { subresource, signal }, found))
+        : { spec: { replicas: selected.replicas } };
     const claims =
       found &&
       task.run.fence &&
       (await listExistingClaims({ ...found, apiVersion, kind }, object, { kube, signal }));
-    documents.push({
+    if (tasks.length > 1) renewLimit?.();
+    return {
       key,
       operation,
       object: found === undefined ? null : toRecordedObject({ ...found, apiVersion, kind }, manager),
@@ -46,8 +61,9 @@ export async function readPriorDocuments(
       ...(patchType === 'strategic' && { patchType }),
       ...(selected !== undefined && { selectedBy: selected.by }),
       ...(subresource !== undefined && { part: { subresource, value: value ?? {} } }),
-    });
+    };
   }
+  const documents = await mapWithLimit(tasks, CONCURRENT_REQUESTS, read);
   // Restoring the values matters more than restoring their managers.
   return checkPriorStateSize(documents) === undefined
     ? documents

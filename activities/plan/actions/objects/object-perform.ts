@@ -13,6 +13,7 @@ import { readPriorDocuments } from './object-capture.js';
 import type { ObjectEffect } from './object-effect.js';
 import { objectErrorToResult } from './object-errors.js';
 import { recordPriorState } from './prior-record.js';
+import { nameBatch, runInBatches } from './batches.js';
 
 /** The tasks executed so far, and how execution ended. */
 export interface PerformedTasks {
@@ -28,13 +29,15 @@ export interface PerformedTasks {
 
 type Done = Extract<ObjectEffect, { kind: 'done' }>;
 
-/** Executes tasks in order, stopping at the first failure. */
+/** Executes tasks in order, or concurrently where that cannot matter, and stops at the first failure. */
 export async function performObjectTasks(
   tasks: ObjectTask[],
   attempt: Attempt,
   options: {
     outputsOf: OutputsBuilder;
     perform: (task: ObjectTask, attempt: Attempt) => Promise<ObjectEffect>;
+    /** The other tasks are still tried, and the first failure is reported. */
+    goesOnAfterFailure?: boolean;
   },
 ): Promise<PerformedTasks> {
   const ref = attempt.task.direction === 'forward' ? attempt.task.prior : undefined;
@@ -64,57 +67,66 @@ export async function performObjectTasks(
     if (!found.ok) return performed(refusalResult(found));
     state = found.state;
   }
-  const perform = performOne(attempt, options.perform);
-  for (const task of tasks) {
-    const key = keyOf(task.object);
-    const prior = state?.documents.find((document) => isSameKey(document.key, key));
-    const effect = await perform(
-      { ...task, prior },
-      effects.some(({ untouched }) => untouched !== true),
-    );
-    if (effect.kind === 'done') {
-      effects.push(effect);
-      continue;
-    }
-    await recordAfterState(attempt, state, effects);
-    return performed(withPartialProgress(effect.stopped, effects, performed().outputs, tasks.length));
+  const perform = performOne(attempt, options.perform, tasks.length > 1);
+  const isFinal = (result: Done | Stopped): boolean =>
+    result.kind === 'stopped' && (options.goesOnAfterFailure !== true || attempt.signal.aborted);
+  const failures: Stopped['stopped'][] = [];
+  const batches = runInBatches(tasks, {
+    batchOf: (task) => nameBatch(task, task.selected !== undefined),
+    run: (task) =>
+      perform({ ...task, prior: state?.documents.find(({ key }) => isSameKey(key, keyOf(task.object))) }),
+    endsBatch: isFinal,
+  });
+  for await (const results of batches) {
+    for (const result of results)
+      if (result.kind === 'done') effects.push(result);
+      else failures.push(result.stopped);
+    if (results.some(isFinal)) break;
   }
   await recordAfterState(attempt, state, effects);
-  return performed();
+  const [first] = failures;
+  if (first === undefined) return performed();
+  const had = new Set(failures.map(({ effect }) => effect));
+  if (effects.some(({ untouched }) => untouched !== true)) had.add('Done');
+  const effect = (['Done', 'Unknown'] as const).find((one) => had.has(one)) ?? first.effect ?? 'None';
+  return performed(withPartialProgress({ ...first, effect }, effects, performed().outputs, tasks.length));
 }
 
-/**
- * Returns a function that executes one task. If the task fails, the result's effect covers the whole action, so
- * `isAfterOthers` indicates whether earlier tasks were done.
- */
+interface Stopped {
+  kind: 'stopped';
+  stopped: Extract<AttemptResult, { kind: 'retry' | 'failed' | 'interrupted' }>;
+}
+
+/** Returns a function that executes one task. The effect of a failure is that of its own task. */
 function performOne(
   attempt: Attempt,
   perform: (task: ObjectTask, attempt: Attempt) => Promise<ObjectEffect>,
-): (task: ObjectTask, isAfterOthers: boolean) => Promise<Done | { kind: 'stopped'; stopped: AttemptResult }> {
-  let began = false;
-  const tracked: Attempt = {
-    ...attempt,
-    beforeEffect() {
+  isOneOfMany: boolean,
+): (task: ObjectTask) => Promise<Done | Stopped> {
+  let { deadline } = attempt;
+  return async (task) => {
+    let began = false;
+    const beforeEffect = (): void => {
       attempt.beforeEffect();
       began = true;
-    },
-  };
-  return async (task, isAfterOthers) => {
+    };
     let effect: ObjectEffect;
     try {
       attempt.signal.throwIfAborted();
-      effect = await perform(task, tracked);
+      effect = await perform(task, { ...attempt, deadline, beforeEffect });
     } catch (error) {
-      const effectSoFar = isAfterOthers ? 'Done' : began ? 'Unknown' : 'None';
-      return { kind: 'stopped', stopped: objectErrorToResult(error, task, attempt, effectSoFar) };
+      return {
+        kind: 'stopped',
+        stopped: objectErrorToResult(error, task, attempt, began ? 'Unknown' : 'None'),
+      };
     }
-    if (effect.kind === 'done') return effect;
-    const effectSoFar = isAfterOthers ? 'Done' : effect.effect;
-    const stopped: AttemptResult =
-      effect.kind === 'failed'
-        ? { ...effect, effect: effectSoFar }
-        : { ...effect, effect: effectSoFar, round: 'Unclear' };
-    return { kind: 'stopped', stopped };
+    if (effect.kind !== 'done')
+      return {
+        kind: 'stopped',
+        stopped: effect.kind === 'failed' ? effect : { ...effect, round: 'Unclear' },
+      };
+    if (isOneOfMany) deadline = attempt.renewLimit?.() ?? deadline;
+    return effect;
   };
 }
 

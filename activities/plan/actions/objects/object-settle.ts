@@ -6,6 +6,7 @@ import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { isMarkedBy, isMarkedSince } from '../../objects/marks.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import {
+  CONCURRENT_REQUESTS,
   isDeepSubset,
   isSameKey,
   getObjectIfServed,
@@ -19,6 +20,7 @@ import type { OutputsBuilder } from './object-action.js';
 import { withObjectSource } from './object-source.js';
 import { describeGoneObject } from './selected-effect.js';
 import { partOf, readSubresourcePart } from './subresource.js';
+import { mapWithLimit } from '../../../../runtime/concurrency.js';
 
 /** What became of one task. */
 type SettledTask =
@@ -50,11 +52,10 @@ export async function settleObjectTasks(
     ref === undefined ? undefined : await store.find(owner, ref, { byDigest: isUnsealedRun(attempt) });
   const state = found?.ok === true ? found.state : undefined;
 
-  const settled: SettledTask[] = [];
-  for (const one of tasks) {
+  const settled = await mapWithLimit(tasks, CONCURRENT_REQUESTS, (one) => {
     const prior = state?.documents.find(({ key }) => isSameKey(key, keyOf(one.object)));
-    settled.push(await settleTask(one, prior, attempt));
-  }
+    return settleTask(one, prior, attempt);
+  });
   const done = settled.filter((one) => one.kind === 'done');
   const notDone = settled.filter((one) => one.kind === 'notDone');
   const gone = settled.filter((one) => one.kind === 'gone');

@@ -31,6 +31,7 @@ import type { UndoContext, UndoEffect } from './undo-conflict.js';
 import { restoreFieldOwners } from './owner-restore.js';
 import { findDeletedByOthers } from './selected-deletions.js';
 import { inOtherCluster } from '../../attempt/other-cluster.js';
+import { nameBatch, runInBatches } from './batches.js';
 
 export interface UndoOptions {
   bounds: EffectBounds;
@@ -41,7 +42,7 @@ export interface UndoOptions {
   beforeRestore?: (object: KubeObject) => Promise<UndoEffect | undefined>;
 }
 
-type Step = () => Promise<UndoEffect>;
+type Step = (() => Promise<UndoEffect>) & { batch?: string | undefined };
 
 /** Undoes the forward run in reverse order, stopping at the first object that cannot be undone. */
 export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): Promise<AttemptResult> {
@@ -272,11 +273,40 @@ function buildRestoreSteps(
     const after = recorded?.after.find((one) => isSameKey(one.key, key));
     const undoOwn: Step = () => restoreObject({ ...document, object }, after, context);
     const newer = repeated.filter((one) => isSameKey(one.key, key));
-    return [async () => (await beforeRestore?.(object)) ?? undoAfterRepeats(newer, undoOwn, context)];
+    const step: Step = async () =>
+      (await beforeRestore?.(object)) ?? undoAfterRepeats(newer, undoOwn, context);
+    const { operation, intent, part, selectedBy } = document;
+    step.batch = nameBatch(
+      { operation, object: intent, subresource: part?.subresource },
+      selectedBy !== undefined,
+    );
+    return [step];
   });
 }
 
-/** Runs the steps in sequence, stopping at the first failure. */
+type StepResult = UndoEffect | { kind: 'threw'; error: unknown };
+
+const hasFailed = ({ kind }: StepResult): boolean => ['threw', 'failed', 'retry'].includes(kind);
+
+/** The failures of a batch come last, so that its other results count. */
+async function* runSteps(steps: readonly Step[], { signal }: Attempt): AsyncGenerator<StepResult> {
+  async function run(step: Step): Promise<StepResult> {
+    try {
+      signal.throwIfAborted();
+      return await step();
+    } catch (error) {
+      return { kind: 'threw', error };
+    }
+  }
+  for await (const results of runInBatches(steps, {
+    batchOf: ({ batch }) => batch,
+    run,
+    endsBatch: hasFailed,
+  }))
+    yield* [...results.filter((one) => !hasFailed(one)), ...results.filter(hasFailed)];
+}
+
+/** Stops at the first failure. */
 async function runUndoSteps(steps: readonly Step[], context: UndoContext): Promise<AttemptResult> {
   const { attempt, deletedWorkloads } = context;
   const messages: string[] = [];
@@ -286,13 +316,9 @@ async function runUndoSteps(steps: readonly Step[], context: UndoContext): Promi
   const entries = new Set<string>();
   const listUnaccepted = (): { unaccepted: string[] } | undefined =>
     entries.size === 0 ? undefined : { unaccepted: [...entries].slice(0, MAX_ACCEPT_ENTRIES) };
-  for (const step of steps) {
-    let effect: UndoEffect;
-    try {
-      attempt.signal.throwIfAborted();
-      effect = await step();
-    } catch (error) {
-      const stopped = objectErrorToResult(error, undefined, attempt, undone > 0 ? 'Done' : 'Unknown');
+  for await (const effect of runSteps(steps, attempt)) {
+    if (effect.kind === 'threw') {
+      const stopped = objectErrorToResult(effect.error, undefined, attempt, undone > 0 ? 'Done' : 'Unknown');
       return 'message' in stopped && stopped.message !== undefined
         ? { ...stopped, message: [stopped.message, ...messages].join('; ') }
         : stopped;

@@ -64,7 +64,7 @@ export async function restoreSubresource(
     if (left !== undefined) return left;
     const plan = planRestore({
       prior: value,
-      after: after?.part ?? mergePatch(value, intent),
+      after: prior.startsOnDemand === true ? current : (after?.part ?? mergePatch(value, intent)),
       current,
       mask: fieldMaskOf(intent),
       overwrite: mayOverwrite(prior, object, context),

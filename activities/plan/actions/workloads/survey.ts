@@ -1,14 +1,170 @@
-import type { SiteSurvey } from '../../../../api/plan/application/inventory.js';
+/** Describes what a site runs, for an application's inventory and gaps. It changes nothing. */
+import type { InventoryContents, SiteSurvey } from '../../../../api/plan/application/inventory.js';
+import { ENTRY_POINT_TYPES, listContainers, podSpecOf } from '../../../../api/plan/workloads.js';
 import type { KubeClient } from '../../../../kube/client.js';
+import type { KubeObject } from '../../../../kube/object.js';
+import { findOrdinal } from '../objects/losses/stateful-set.js';
+import { planStop } from './changes.js';
+import { discoverCustomTypes, listInNamespaces, readSite } from './read-site.js';
+import {
+  countReadyReplicas,
+  createOwnerLookup,
+  describeUnaccountedPods,
+  describeUnlistedKind,
+  formatName,
+  isNamedIn,
+  isPaused,
+  isSuspended,
+  KEDA_PAUSE,
+  KEDA_PAUSE_AT,
+  listManagers,
+  readPausedReplicas,
+  specOf,
+  statusOf,
+} from './site.js';
+import type { Site, SurveyScope } from './site.js';
 
-/** Entries are `Kind/name` or `namespace/Kind/name`. */
-export interface SurveyScope {
-  namespaces: readonly string[];
-  /** What Stop and Start leave alone: `spec.exclude`, and what a data workflow covers. */
-  exclude: readonly string[];
-  /** What any data entry covers. It accounts for pods and claims, and is still stopped. */
-  covered: readonly string[];
-}
+const CLAIM = { apiVersion: 'v1', kind: 'PersistentVolumeClaim' };
+const SYNCERS: readonly string[] = ['argocd-controller', 'kustomize-controller', 'helm-controller'];
+
+type Gaps = SiteSurvey['gaps'];
 
 /** @throws KubeError if the site does not answer */
-export declare function surveySite(kube: KubeClient, scope: SurveyScope, signal: AbortSignal): Promise<SiteSurvey>;
+export async function surveySite(
+  kube: KubeClient,
+  scope: SurveyScope,
+  signal: AbortSignal,
+): Promise<SiteSurvey> {
+  const reader = { kube, signal };
+  const namespaces = [...new Set(scope.namespaces)];
+  const [site, claims, entries] = await Promise.all([
+    discoverCustomTypes(reader).then((types) => readSite(scope, types, reader)),
+    listInNamespaces([CLAIM], namespaces, reader),
+    // A move does not act on entry points, so one that may not be listed is no gap.
+    listInNamespaces(ENTRY_POINT_TYPES, namespaces, reader),
+  ]);
+  const unlisted = [...site.unlisted, ...claims.unlisted].filter(
+    ({ namespace }) => !site.missingNamespaces.includes(namespace),
+  );
+  const kept = claims.objects.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const gaps: Gaps = [
+    ...site.missingNamespaces.map((subject) => ({
+      reason: 'MissingNamespace' as const,
+      subject,
+      message: `namespace ${subject} does not exist; deploy the application there, or correct spec.namespaces`,
+    })),
+    ...unlisted.map((one) => ({
+      reason: 'NotListable' as const,
+      subject: `${one.namespace}/${one.kind}`,
+      message: describeUnlistedKind(one),
+    })),
+    ...describeUnaccountedPods(site).map((gap) => ({ reason: 'UnaccountedPod' as const, ...gap })),
+    ...listUnaccountedClaims(kept, site, scope),
+    ...listContested(site),
+  ];
+  return {
+    contents: describeContents(site, kept, entries.objects.filter(isEntryPoint)),
+    running: planStop(site)
+      .flatMap(({ object, isNeeded }) => (isNeeded ? formatName(object) : []))
+      .sort(),
+    pods: site.pods.flatMap(({ pod, role }) => (role === 'unaccounted' ? [] : formatName(pod))).sort(),
+    gaps: sortBy(gaps, ({ reason, subject }) => `${reason} ${subject}`),
+  };
+}
+
+const sortBy = <T>(items: readonly T[], keyOf: (item: T) => string): T[] =>
+  items.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+
+const isEntryPoint = (object: KubeObject): boolean =>
+  object.kind !== 'Service' || ['LoadBalancer', 'NodePort'].includes(String(specOf(object).type));
+
+const toName = ({ metadata: { namespace = '', name } }: KubeObject): { namespace: string; name: string } => ({
+  namespace,
+  name,
+});
+
+function describeContents(site: Site, claims: KubeObject[], entryPoints: KubeObject[]): InventoryContents {
+  return {
+    workloads: sortBy(site.workloads, ({ object }) => formatName(object)).map((workload) => {
+      const { object, replicas } = workload;
+      const { apiVersion = '', kind = '' } = object;
+      const images = [...new Set(listContainers(podSpecOf(object)).flatMap(({ image }) => image ?? []))];
+      const ready = countReadyReplicas(workload, site) >= replicas;
+      return { ...toName(object), apiVersion, kind, replicas, ready, images };
+    }),
+    cronJobs: sortBy(site.cronJobs, formatName).map((object) => {
+      const { lastScheduleTime } = statusOf(object);
+      return {
+        ...toName(object),
+        suspended: isSuspended(object),
+        ...(typeof lastScheduleTime === 'string' && { lastScheduleTime }),
+      };
+    }),
+    autoscalers: sortBy([...site.scaledObjects, ...site.scaledJobs], formatName).map((object) => {
+      const pausedReplicas = readPausedReplicas(object);
+      return {
+        ...toName(object),
+        kind: object.kind ?? '',
+        paused: isPaused(object),
+        ...(pausedReplicas !== undefined && { pausedReplicas }),
+      };
+    }),
+    claims: sortBy(claims, formatName).map(toName),
+    entryPoints: sortBy(entryPoints, formatName).map((object) => ({
+      ...toName(object),
+      kind: object.kind ?? '',
+    })),
+  };
+}
+
+/** An entry accounts for the claims that its object owns, mounts, or creates from a template. */
+function listUnaccountedClaims(claims: readonly KubeObject[], site: Site, scope: SurveyScope): Gaps {
+  const entries = [...scope.exclude, ...scope.covered];
+  const listChain = createOwnerLookup(site.objects);
+  const isAccounted = (object: KubeObject): boolean =>
+    listChain(object).some((link) => isNamedIn(entries, link));
+  const accounted = site.objects.filter(isAccounted);
+  const uses = (object: KubeObject, claim: KubeObject): boolean =>
+    object.metadata.namespace === claim.metadata.namespace &&
+    (findOrdinal(object, claim) !== undefined ||
+      (
+        (object.kind === 'Pod' ? specOf(object) : podSpecOf(object)) as ReturnType<typeof podSpecOf>
+      ).volumes?.some(
+        ({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim.metadata.name,
+      ) === true);
+  // The claim of an ephemeral volume ends with its pod. A StatefulSet's pod owns a claim only on its way out.
+  const isEphemeral = (claim: KubeObject): boolean =>
+    claim.metadata.ownerReferences?.some(
+      ({ kind, name }) => kind === 'Pod' && claim.metadata.name.startsWith(`${name}-`),
+    ) === true;
+  return claims
+    .filter(
+      (claim) => !isAccounted(claim) && !isEphemeral(claim) && !accounted.some((one) => uses(one, claim)),
+    )
+    .map((claim) => {
+      const user = site.objects.find((one) => uses(one, claim));
+      const owner = formatName(listChain(user ?? claim).at(-1) ?? claim);
+      return {
+        reason: 'UnaccountedClaim',
+        subject: formatName(claim),
+        message: `${formatName(claim)} belongs to no data entry, so its data would stay behind; add ${owner} to covers of one`,
+      };
+    });
+}
+
+function listContested({ workloads, cronJobs, scaledObjects, scaledJobs }: Site): Gaps {
+  const fields = [
+    ...workloads.map(({ object }) => ({ object, path: ['spec', 'replicas'] })),
+    ...cronJobs.map((object) => ({ object, path: ['spec', 'suspend'] })),
+    ...[...scaledObjects, ...scaledJobs].flatMap((object) =>
+      [KEDA_PAUSE, KEDA_PAUSE_AT].map((name) => ({ object, path: ['metadata', 'annotations', name] })),
+    ),
+  ];
+  return fields.flatMap(({ object, path }): Gaps => {
+    const syncer = listManagers(object, path).find((manager) => SYNCERS.includes(manager));
+    if (syncer === undefined) return [];
+    const subject = formatName(object);
+    const message = `"${syncer}" owns ${path.join('.')} of ${subject}, and would undo a move; remove that field from Git`;
+    return [{ reason: 'Contested', subject, message }];
+  });
+}

@@ -42,6 +42,7 @@ export function listUnknownSteps(
       return starter === undefined ? [] : [{ action: starter, objects: [{ kind: wait.for.kind, name }] }];
     }
     if (job !== undefined) return job.readOnly === true ? [] : [{ action, onlyCreates: true }];
+    if (step.body.action.workloads?.operation === 'Start') return writes.length === 0 ? [{ action }] : [];
     if (resource === undefined || resource.subresource === 'status') return [];
     if (writes.length > 0) return writes.some(mayCreateOthers) ? [{ action, onlyCreates: true }] : [];
     const isOpen = findings.some((finding) => finding.level === 'untried' || isUnanswered(finding));

@@ -11,6 +11,7 @@ import { renderWaitSubject } from '../../actions/wait/wait.js';
 import { coreObjects, optionalNeed, renderNamespace } from './need.js';
 import type { Need, NeedContext } from './need.js';
 import { ROLLOUT_KINDS } from '../../actions/wait/rollout-cause.js';
+import { listWorkloadsNeeds } from './workloads-needs.js';
 
 /** A WebSocket opens with a GET, and newer API servers also require `create` for it. */
 const WEBSOCKET_VERBS = ['get', 'create'];
@@ -24,6 +25,7 @@ const NEEDS: Record<ActionType, ((action: Action, context: NeedContext) => Need[
   Failover: listPlacementNeeds,
   Relocate: listPlacementNeeds,
   Terraform: listWorkspaceNeeds,
+  Workloads: listWorkloadsNeeds,
   KubernetesResource: undefined,
   Subscription: undefined,
   Localization: undefined,

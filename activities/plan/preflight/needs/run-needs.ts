@@ -26,6 +26,7 @@ import type { Write } from './write-needs.js';
 import type { Protects } from '../../../../api/plan/schema/coverage.js';
 import { hasReplicas } from '../../../../api/plan/workloads.js';
 import { listCoverageNeeds } from './coverage-needs.js';
+import { listApplicationNeeds } from './workloads-needs.js';
 
 type Requirement =
   /** `target` is the name of a kubeconfig Secret. */
@@ -206,6 +207,7 @@ function* listStep(
   const render = (text: string): string => renderString(text, context.scope);
   if (listTokenUses(action).length > 0) yield { kind: 'token' };
   yield* listSecrets(action, context);
+  for (const need of listApplicationNeeds(action, context)) yield { kind: 'need', need };
   const target = action.target && render(action.target.kubeconfigSecretRef.name);
   const writes = listOfflineWrites(action, context);
   const needs = [
@@ -264,7 +266,7 @@ const listQuotaNeeds = ({ on, operation }: Write): Need[] =>
     : [];
 
 function* listDrillNeeds(
-  { target }: Action,
+  { target, workloads }: Action,
   writes: readonly Write[],
   needs: readonly Need[],
 ): Generator<Need> {
@@ -275,6 +277,8 @@ function* listDrillNeeds(
   for (const { operation, on, hasClaims, setsReplicas } of writes)
     if (isStatefulSet(on) && operation !== 'Delete' && (hasClaims === true || setsReplicas === true))
       yield optionalNeed(['get', 'list', 'delete'], coreObjects('PersistentVolumeClaim', on.namespace));
+  for (const { on } of workloads?.operation === 'Start' ? needs : [])
+    if (on.kind === 'PersistentVolumeClaim') yield optionalNeed(['get', 'delete'], on);
   if (target === undefined) return;
   // The fence reads the labels of a namespace, and on a target the worker has no identity of its own.
   for (const { on } of needs)

@@ -35,7 +35,7 @@ export const MAX_OUTPUTS = 20;
 /** The fields common to all action types, other than the name, type and block. */
 export const stepFields = {
   timeout: duration(
-    'Timeout of one attempt (default 5m; 15s for Notify; none for Plan and Terraform). 0s means no timeout, capped at 30 days.',
+    'Timeout of one attempt (default 5m; 15s for Notify; 15m for Workloads; none for Plan and Terraform). 0s means no timeout, capped at 30 days.',
   ).optional(),
   totalTimeout: duration('Timeout across all attempts (default none).').optional(),
   retryPolicy: retryPolicySchema.optional().describe('How the action is retried.'),

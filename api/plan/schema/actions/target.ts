@@ -18,7 +18,7 @@ export const targetSchema = z
     auth: targetAuthSchema.optional(),
   })
   .describe(
-    "Remote cluster to act on (Job, Exec, KubernetesResource, Wait for an object, HTTP with service). The Secret is read as the action's identity; the cluster is accessed as the kubeconfig's user. A rollback defaults to its action's target.",
+    "Remote cluster to act on (Job, Exec, KubernetesResource, Workloads, Wait for an object, HTTP with service). The Secret is read as the action's identity; the cluster is accessed as the kubeconfig's user. A rollback defaults to its action's target.",
   );
 /** The remote cluster of an action (not in bcs-drplan-controller). */
 export type ActionTarget = z.infer<typeof targetSchema>;

@@ -43,6 +43,11 @@ const OTHER_KINDS = new Map([
   ['HelmRelease.helm.toolkit.fluxcd.io', true],
   ['Kustomization.kustomize.toolkit.fluxcd.io', true],
   ['ScaledObject.keda.sh', true],
+  ['ScaledJob.keda.sh', true],
+  ['Rollout.argoproj.io', true],
+  ['HTTPRoute.gateway.networking.k8s.io', true],
+  ['GRPCRoute.gateway.networking.k8s.io', true],
+  ['Route.route.openshift.io', true],
   ['ManagedCluster.clusters.clusternet.io', true],
   ['ManagedCluster.cluster.open-cluster-management.io', false],
 ]);

@@ -49,7 +49,7 @@ export function findCutOffLoss(
 }
 
 /**
- * Refuses a Delete or a Patch before anything is read, because an object that only the old site has would fail an
+ * Refuses a Delete, a Patch or a Stop before anything is read, because an object that only the old site has would fail an
  * Emergency run. Whether another write stops something depends on the live object.
  */
 export function refuseWriteToSurvivor(
@@ -57,7 +57,7 @@ export function refuseWriteToSurvivor(
 ): (Refusal & { outputs: { unaccepted: string[] } }) | undefined {
   const loss = findSurvivorLoss(step);
   const operation = loss && renderString(operationOf(step.action) ?? '', step.scope);
-  if (loss === undefined || (operation !== 'Delete' && operation !== 'Patch')) return undefined;
+  if (loss === undefined || !['Delete', 'Patch', 'Stop'].includes(operation ?? '')) return undefined;
   const body = { action: step.action, params: step.scope.params };
   if (isPlainStart(body)) return undefined;
   // Another Patch may be a promotion, without which a recovery would send its clients to a site that cannot serve them.

@@ -7,7 +7,7 @@ import { undoneUid } from '../../../../../workflows/plan/contract.js';
 import { listAcceptedRisks } from '../../../../../api/plan/actions/action-scope.js';
 import type { Attempt } from '../../../attempt/handler.js';
 import { mayCreate, type ObjectTask } from '../../../objects/object-task.js';
-import { getObjectIfServed } from '../../../objects/objects.js';
+import { CONCURRENT_REQUESTS, getObjectIfServed } from '../../../objects/objects.js';
 import { findCreatingDrill, isCreatedByDrill } from '../drill-objects.js';
 import { pathsOf } from '../field-owners.js';
 import { isAppliedBy } from '../managed-fields.js';
@@ -25,6 +25,7 @@ import { isClaim, ownsNoClaims } from './claims.js';
 import { isStatefulSet, readPolicy, readReplicas } from './stateful-set.js';
 import { findCutOffLoss, findSurvivorLoss } from './survivor.js';
 import { isStopped } from '../../../../../api/plan/effects/stops.js';
+import { mapWithLimit } from '../../../../../runtime/concurrency.js';
 
 export function buildLossCheck(attempt: Attempt): LossCheck {
   const { kube, signal, action, undoneAction, task } = attempt;
@@ -141,16 +142,15 @@ export async function previewTasks(
   { deletesFirst = false } = {},
 ): Promise<(KeptObject & Clearance & { task: ObjectTask })[]> {
   const dry: LossCheck = { ...check, beforeEffect: undefined, claimLists: new Map() };
-  const results = [];
-  for (const task of tasks) {
+  return mapWithLimit(tasks, CONCURRENT_REQUESTS, async (task) => {
     const key = keyOf(task.object);
     const leftover =
       deletesFirst && mayCreate(task) ? await getObjectIfServed(dry.kube, key, dry.signal) : undefined;
     const clearance = await (leftover ? checkDeletion(leftover, dry) : checkTask(task, attempt, dry));
     const losses = [...(await listSurvivorLosses(task, attempt)), ...clearance.losses];
-    results.push({ task, key, ...clearance, losses });
-  }
-  return results;
+    if (tasks.length > 1) attempt.renewLimit?.();
+    return { task, key, ...clearance, losses };
+  });
 }
 
 export interface LossRefusal {

@@ -13,7 +13,7 @@ export interface OwnedPods {
   isComplete: boolean;
 }
 
-const hasPodEnded = ({ status }: KubeObject): boolean =>
+export const hasPodEnded = ({ status }: KubeObject): boolean =>
   isObject(status) && (status.phase === 'Succeeded' || status.phase === 'Failed');
 
 /** @returns undefined if pods may not be listed */

@@ -13,11 +13,12 @@ import { pollUntil } from '../../../../../runtime/poll.js';
 import type { Attempt } from '../../../attempt/handler.js';
 import type { ObjectTask } from '../../../objects/object-task.js';
 import { timeLeftToWait } from '../../../objects/object-wait.js';
-import { getObjectIfServed } from '../../../objects/objects.js';
+import { CONCURRENT_REQUESTS, getObjectIfServed } from '../../../objects/objects.js';
 import type { AfterDocument } from '../../../objects/prior.js';
 import { isOperatorKind } from '../losses/claims.js';
 import type { RecordedObject } from '../written-fields.js';
 import { isPodOfWorkload, listOwnedPods, listRunningPods } from './owned-pods.js';
+import { mapWithLimit } from '../../../../../runtime/concurrency.js';
 
 export const SCALABLE_KINDS: ReadonlySet<string> = new Set(['Deployment', 'StatefulSet', 'ReplicaSet']);
 
@@ -97,11 +98,10 @@ export async function waitForScaledWorkloads(
 ): Promise<ScaleResult[]> {
   const limitMs = Math.min(timeoutMs, timeLeftToWait(attempt));
   const end = Date.now() + limitMs;
-  const results: ScaleResult[] = [];
-  for (const workload of workloads) {
+  const results = await mapWithLimit(workloads, CONCURRENT_REQUESTS, async (workload) => {
     // The undo has left this workload, or another client has scaled it since an earlier attempt.
     const { field = 'replicas', replicas } = workload;
-    if ((numberAt((await readCounts(workload, attempt))?.spec, field) ?? 0) !== replicas) continue;
+    if ((numberAt((await readCounts(workload, attempt))?.spec, field) ?? 0) !== replicas) return [];
     const read = async (): Promise<ScaleResult | undefined> => {
       const found = await readScale(workload, attempt);
       if (isPending(found)) attempt.reportProgress(`waiting: ${found?.message}`);
@@ -110,9 +110,9 @@ export async function waitForScaledWorkloads(
     const options = { timeoutMs: end - Date.now(), everyMs: POLL_MS, signal: attempt.signal };
     const result = await pollUntil(read, (found) => !isPending(found), options);
     const waited = isPending(result) ? `after ${formatDuration(limitMs)}, ` : '';
-    if (result !== undefined) results.push({ ...result, message: waited + result.message });
-  }
-  return results;
+    return result === undefined ? [] : [{ ...result, message: waited + result.message }];
+  });
+  return results.flat();
 }
 
 const isPending = (result: ScaleResult | undefined): boolean =>
