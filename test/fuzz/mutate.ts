@@ -100,6 +100,11 @@ const EXTRA_ACTIONS: readonly unknown[] = [
   { name: 'ask', type: 'Approval', approval: { message: 'go on?' } },
   { name: 'pause', type: 'Wait', wait: { duration: '5s' } },
   {
+    name: 'stop',
+    type: 'Workloads',
+    workloads: { operation: 'Stop', namespaces: ['a'], exclude: ['Pod/b'] },
+  },
+  {
     name: 'command',
     type: 'Exec',
     secrets: { key: { secretKeyRef: { name: 'a', key: 'b' } } },
