@@ -1,5 +1,4 @@
 /** Stops all workloads of a site, and waits until their pods have ended (S18.2 to S18.4). */
-import type { Refusal } from '../../../../api/core/refusal.js';
 import { countOf } from '../../../../api/core/text.js';
 import { unproven } from '../../../../api/core/warning.js';
 import { MAX_UNCONFIRMED_STOPS } from '../../../../api/plan/schema/outage.js';
@@ -18,6 +17,7 @@ import { formatNames } from './session.js';
 import type { Session } from './session.js';
 import { describeUnaccountedPods, describeUnlistedKind, formatName } from './site.js';
 import type { Site, SitePod } from './site.js';
+import type { Reason } from '../../../../api/plan/reasons.js';
 
 /** An object that runs again after this many stops has a controller that puts it back. */
 const MAX_STOPS = 3;
@@ -27,8 +27,13 @@ const BLOCKED_MS = 4_000;
 const MAX_EMERGENCY_WAIT_MS = 120_000;
 const JOB_POLL_MS = 1_000;
 
+interface Obstacle {
+  reason: Reason;
+  message: string;
+}
+
 /** Why the proof of a stop would be incomplete. */
-export function findStopObstacle(site: Site): Refusal | undefined {
+export function findStopObstacle(site: Site): Obstacle | undefined {
   const [unlisted] = site.unlisted;
   if (unlisted !== undefined) return { reason: 'Forbidden', message: describeUnlistedKind(unlisted) };
   const pods = describeUnaccountedPods(site).map(({ message }) => message);
@@ -128,7 +133,7 @@ function concludeStop(site: Site, changes: readonly Change[], { notes }: Session
   };
 }
 
-type PodWaiter = (site: Site, pods: readonly SitePod[], jobs: Site['jobs']) => Promise<Site | Refusal>;
+type PodWaiter = (site: Site, pods: readonly SitePod[], jobs: Site['jobs']) => Promise<Site | Obstacle>;
 
 /** The waiter returns the next reading of the site, or why the time is up. */
 export function createPodWaiter(session: Session): PodWaiter {
