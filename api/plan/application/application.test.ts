@@ -51,7 +51,7 @@ function survey(status, minute: number, a, b = site('b', IDLE), more = {}) {
 const HEALTHY = survey({}, 0, site('a', LIVE));
 const countsOf = ({ inventory }) =>
   Object.fromEntries(
-    inventory.workloads.map(({ name, replicas, ready }) => [name, ready ? replicas : -replicas]),
+    inventory.workloads.map(({ name, replicas, ready }) => [name, ready ? replicas : 0 - replicas]),
   );
 const gapsOf = ({ gaps = [] }) => gaps.map(({ reason, subject }) => `${reason} ${subject}`);
 

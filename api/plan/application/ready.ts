@@ -6,7 +6,7 @@ import { findRecoveryReady } from '../readiness/names.js';
 import type { PlanRefusal } from '../reasons.js';
 import type { DRPlan } from '../types.js';
 import { findOtherSite, findSiteState, movePlanName } from './moves.js';
-import type { DRApplication, SiteGap } from './schema.js';
+import type { DRApplication, SiteGap, SiteStatus } from './schema.js';
 import { INCOMPLETE_REASONS } from './survey.js';
 
 export type ReadyVerdict = Pick<Condition, 'status' | 'reason' | 'message'>;
@@ -94,9 +94,12 @@ function findInvalidPlan(plans: readonly DRPlan[]): Refusal | undefined {
   return plan && { reason: 'PlanInvalid', message: `plan "${plan.metadata.name}" is Invalid: ${cause}` };
 }
 
+const describeRunning = ({ name, running = [] }: SiteStatus): string =>
+  `${name} (such as ${running.join(', ')})`;
+
 /** Two running sites come first, because they may both take writes. */
 function findProblem(application: DRApplication): Refusal | undefined {
-  const { metadata, spec, status: { move, activeSite, gaps = [] } = {} } = application;
+  const { metadata, spec, status: { move, activeSite, sites = [], gaps = [] } = {} } = application;
   const listIn = (state: string): string[] =>
     spec.sites.filter((site) => findSiteState(application, site) === state);
   const [running, stopped] = [listIn('Running'), listIn('Stopped')];
@@ -104,7 +107,7 @@ function findProblem(application: DRApplication): Refusal | undefined {
   if (running.length === 2)
     return {
       reason: 'RunsOnBoth',
-      message: `it runs at both ${running.join(' and ')}; stop the site that must not run, or add what belongs on both to spec.exclude`,
+      message: `it runs at both ${sites.map(describeRunning).join(' and ')}; stop the site that must not run, or add what belongs on both to spec.exclude`,
     };
   if (move?.unfinished === true)
     return {

@@ -9,6 +9,8 @@ import { gapSchema, inventorySchema, MAX_INVENTORY_ITEMS } from './inventory.js'
 /** Maximum number of gaps in an application's status. */
 export const MAX_GAPS = 100;
 
+export const MAX_NAMED_RUNNING = 3;
+
 const LABEL = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
 const LABEL_RULE = 'must have only lower-case letters, digits and "-"';
 
@@ -100,6 +102,11 @@ const siteStatusSchema = z
         'Running, Stopped, Silent, Unreadable if access to it fails, or Unknown from a move to its survey.',
       ),
     since: time('When the state was first seen.'),
+    running: z
+      .array(z.string())
+      .max(MAX_NAMED_RUNNING)
+      .optional()
+      .describe('If both sites run: the first objects that do.'),
     server: z.string().optional().describe('URL of its API server when it was last read.'),
   })
   .describe('A site at the last survey.');

@@ -4,7 +4,13 @@ import { countOf, truncateWithEllipsis } from '../../core/text.js';
 import { withoutRegistry } from '../workloads.js';
 import { MAX_INVENTORY_ITEMS, type InventoryContents, type SiteSurvey } from './inventory.js';
 import { applyLosses, extendInventory, indexItems, isLive, mergeInventory, STARTED_LISTS } from './losses.js';
-import { MAX_GAPS, type DRApplicationStatus, type SiteGap, type SiteStatus } from './schema.js';
+import {
+  MAX_GAPS,
+  MAX_NAMED_RUNNING,
+  type DRApplicationStatus,
+  type SiteGap,
+  type SiteStatus,
+} from './schema.js';
 
 export type SiteReading =
   | { site: string; server: string; survey: SiteSurvey }
@@ -40,11 +46,20 @@ function findState(reading: SiteReading): SiteStatus['state'] {
 
 export function recordSurvey(status: DRApplicationStatus, result: SurveyResult): DRApplicationStatus {
   const { readings, startedAt } = result;
+  const isOnBoth = readings.every((reading) => findState(reading) === 'Running');
   const sites = readings.map((reading): SiteStatus => {
     const [before, state] = [status.sites?.find(({ name }) => name === reading.site), findState(reading)];
+    const named =
+      isOnBoth && 'survey' in reading ? reading.survey.running.slice(0, MAX_NAMED_RUNNING) : undefined;
     // Only a site that the account can read counts as claimed.
     const server = 'server' in reading && readWhole(reading) !== undefined ? reading.server : before?.server;
-    return { name: reading.site, state, since: before?.state === state ? before.since : startedAt, server };
+    return {
+      name: reading.site,
+      state,
+      since: before?.state === state ? before.since : startedAt,
+      server,
+      running: named,
+    };
   });
   const running = sites.filter(({ state }) => state === 'Running').map(({ name }) => name);
   const alone = running.length === 1 ? running[0] : undefined;

@@ -18,7 +18,6 @@ export function validateApplication(object: unknown): Problem[] {
   if (!read.ok) return read.problems;
   const spec = read.value;
   const { name = '', namespace } = (object as Partial<DRApplication>).metadata ?? {};
-  const toNamed = (names: string[]): { name: string }[] => names.map((one) => ({ name: one }));
   const problems = [
     ...(name === '' || name.length > MAX_NAME_LENGTH.label
       ? [
@@ -34,8 +33,8 @@ export function validateApplication(object: unknown): Problem[] {
         ? error(`spec.sites[${index}]`, 'InvalidName', 'cannot have a placeholder; name a Secret')
         : checkName(site, `spec.sites[${index}]`, 'subdomain'),
     ),
-    ...checkUnique(toNamed(spec.sites), 'spec.sites', 'site'),
-    ...checkUnique(toNamed(spec.namespaces), 'spec.namespaces', 'namespace'),
+    ...checkDistinct(spec.sites, 'spec.sites'),
+    ...checkDistinct(spec.namespaces, 'spec.namespaces'),
     ...checkObjectList(spec.exclude ?? [], 'spec.exclude', spec),
     ...checkEntries(spec),
   ];
@@ -45,6 +44,13 @@ export function validateApplication(object: unknown): Problem[] {
     ({ path }) => PASSED_ON.test(path),
   );
 }
+
+const checkDistinct = (names: readonly string[], path: string): Problem[] =>
+  names.flatMap((name, index) =>
+    names.indexOf(name) === index
+      ? []
+      : error(`${path}[${index}]`, 'DuplicateName', `repeats ${formatFieldValue(name)}; list each name once`),
+  );
 
 const checkObjectList = (
   entries: readonly string[],
