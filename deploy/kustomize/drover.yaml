@@ -82,11 +82,15 @@ metadata:
 rules:
   # kinds of bridge, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status]
+    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status, drapplications/status]
     verbs: [patch]
+  # Writes the plans and workflows of DRApplications.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drworkflows, drplans]
+    verbs: [create, patch, delete]
   # Sets labels and annotations on plans and executions, and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
@@ -187,7 +191,7 @@ metadata:
 rules:
   # kinds of view, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   # Useful only with cluster-wide view access. Only administrators may write policies.
   - apiGroups: [dr.bkbcs.tencent.com]
@@ -214,7 +218,7 @@ metadata:
 rules:
   # kinds of edit, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers, drapplications]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
@@ -258,7 +262,7 @@ metadata:
 rules:
   # kinds of operator, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
@@ -305,7 +309,7 @@ metadata:
 rules:
   # kinds of driller, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
@@ -1217,6 +1221,7 @@ webhooks:
           - drplans
           - drplanexecutions
           - drtriggers
+          - drapplications
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com
@@ -1266,6 +1271,7 @@ webhooks:
           - drplans
           - drplanexecutions
           - drtriggers
+          - drapplications
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com

@@ -18,11 +18,15 @@ metadata:
 rules:
   # kinds of bridge, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status]
+    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status, drapplications/status]
     verbs: [patch]
+  # Writes the plans and workflows of DRApplications.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drworkflows, drplans]
+    verbs: [create, patch, delete]
   # Sets labels and annotations on plans and executions, and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]

@@ -9,7 +9,7 @@ metadata:
 rules:
   # kinds of view, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   # Useful only with cluster-wide view access. Only administrators may write policies.
   - apiGroups: [dr.bkbcs.tencent.com]
@@ -32,7 +32,7 @@ metadata:
 rules:
   # kinds of edit, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers, drapplications]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
@@ -71,7 +71,7 @@ metadata:
 rules:
   # kinds of operator, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
@@ -113,7 +113,7 @@ metadata:
 rules:
   # kinds of driller, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]

@@ -29,6 +29,7 @@ webhooks:
           - drplans
           - drplanexecutions
           - drtriggers
+          - drapplications
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com
@@ -78,6 +79,7 @@ webhooks:
           - drplans
           - drplanexecutions
           - drtriggers
+          - drapplications
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com

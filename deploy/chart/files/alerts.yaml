@@ -244,6 +244,22 @@ groups:
           summary: The readiness of a plan is unknown
           description: Readiness checks have no recent result for {{ $value }} of the plans.
           runbook_url: docs/operate/runbooks.md#droverreadinessunknown
+      - alert: DroverApplicationNotReady
+        expr: max by (reason) (drover_bridge_applications_by_readiness{status="False"}) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: 'An application is not ready for a failover: {{ $labels.reason }}'
+          description: This concerns {{ $value }} of the applications. The Ready condition of each has the cause and the fix.
+          runbook_url: docs/operate/runbooks.md#droverapplicationnotready
+      - alert: DroverApplicationUnknown
+        expr: sum(max by (reason) (drover_bridge_applications_by_readiness{reason=~"Stale|NotEvaluated"})) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: The readiness of an application is unknown
+          description: There is no recent survey or check for {{ $value }} of the applications, so a failover may use an old inventory.
+          runbook_url: docs/operate/runbooks.md#droverapplicationunknown
       - alert: DroverRecoveryNotInEffect
         expr: max by (reason) (drover_bridge_plans_by_effects{status="False"}) > 0
         for: 5m

@@ -130,11 +130,15 @@ metadata:
 rules:
   # kinds of bridge, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status]
+    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status, drapplications/status]
     verbs: [patch]
+  # Writes the plans and workflows of DRApplications.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drworkflows, drplans]
+    verbs: [create, patch, delete]
   # Sets labels and annotations on plans and executions, and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
@@ -235,7 +239,7 @@ metadata:
 rules:
   # kinds of view, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   # Useful only with cluster-wide view access. Only administrators may write policies.
   - apiGroups: [dr.bkbcs.tencent.com]
@@ -262,7 +266,7 @@ metadata:
 rules:
   # kinds of edit, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers, drapplications]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
@@ -306,7 +310,7 @@ metadata:
 rules:
   # kinds of operator, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
@@ -353,7 +357,7 @@ metadata:
 rules:
   # kinds of driller, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
@@ -1494,6 +1498,7 @@ webhooks:
           - drplans
           - drplanexecutions
           - drtriggers
+          - drapplications
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com
@@ -1543,6 +1548,7 @@ webhooks:
           - drplans
           - drplanexecutions
           - drtriggers
+          - drapplications
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com

@@ -791,11 +791,15 @@ metadata:
 rules:
   # kinds of bridge, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status]
+    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status, drapplications/status]
     verbs: [patch]
+  # Writes the plans and workflows of DRApplications.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drworkflows, drplans]
+    verbs: [create, patch, delete]
   # Sets labels and annotations on plans and executions, and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
@@ -991,7 +995,7 @@ metadata:
 rules:
   # kinds of view, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   # Useful only with cluster-wide view access. Only administrators may write policies.
   - apiGroups: [dr.bkbcs.tencent.com]
@@ -1022,7 +1026,7 @@ metadata:
 rules:
   # kinds of edit, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers, drapplications]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
@@ -1070,7 +1074,7 @@ metadata:
 rules:
   # kinds of operator, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
@@ -1121,7 +1125,7 @@ metadata:
 rules:
   # kinds of driller, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
@@ -3857,6 +3861,7 @@ webhooks:
           - drplans
           - drplanexecutions
           - drtriggers
+          - drapplications
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com
@@ -3906,6 +3911,7 @@ webhooks:
           - drplans
           - drplanexecutions
           - drtriggers
+          - drapplications
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com
@@ -4453,6 +4459,28 @@ spec:
         runbook_url: docs/operate/runbooks.md#droverreadinessunknown
         summary: The readiness of a plan is unknown
       expr: sum(max by (reason) (drover_bridge_plans_by_readiness{reason=~"Stale|NotEvaluated"}))
+        > 0
+      for: 30m
+      labels:
+        severity: warning
+    - alert: DroverApplicationNotReady
+      annotations:
+        description: This concerns {{ $value }} of the applications. The Ready condition
+          of each has the cause and the fix.
+        runbook_url: docs/operate/runbooks.md#droverapplicationnotready
+        summary: 'An application is not ready for a failover: {{ $labels.reason }}'
+      expr: max by (reason) (drover_bridge_applications_by_readiness{status="False"})
+        > 0
+      for: 10m
+      labels:
+        severity: critical
+    - alert: DroverApplicationUnknown
+      annotations:
+        description: There is no recent survey or check for {{ $value }} of the applications,
+          so a failover may use an old inventory.
+        runbook_url: docs/operate/runbooks.md#droverapplicationunknown
+        summary: The readiness of an application is unknown
+      expr: sum(max by (reason) (drover_bridge_applications_by_readiness{reason=~"Stale|NotEvaluated"}))
         > 0
       for: 30m
       labels:

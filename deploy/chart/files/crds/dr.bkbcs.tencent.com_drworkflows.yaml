@@ -220,6 +220,8 @@ spec:
                         message: an action of type Relocate needs the field placement
                       - rule: self.type != 'Exec' || has(self.exec)
                         message: an action of type Exec needs the field exec
+                      - rule: self.type != 'Workloads' || has(self.workloads)
+                        message: an action of type Workloads needs the field workloads
                       - rule: "!has(self.localization) || !has(self.localization.operation) || self.localization.operation != 'Patch' || has(self.rollback)"
                         message: "localization.operation Patch needs a rollback in the action: add one that undoes the patch"
                       - rule: "!has(self.globalization) || !has(self.globalization.operation) || self.globalization.operation != 'Patch' || has(self.rollback)"
@@ -236,7 +238,7 @@ spec:
                         maxLength: 253
                         type: string
                       type:
-                        description: One of HTTP, Job, Localization, Globalization, HelmChart, Subscription, KubernetesResource, Wait, Notify, Approval, Plan, Terraform, Failover, Relocate, Exec.
+                        description: One of HTTP, Job, Localization, Globalization, HelmChart, Subscription, KubernetesResource, Wait, Notify, Approval, Plan, Terraform, Failover, Relocate, Exec, Workloads.
                         enum:
                           - HTTP
                           - Job
@@ -253,6 +255,7 @@ spec:
                           - Failover
                           - Relocate
                           - Exec
+                          - Workloads
                         minLength: 1
                         type: string
                       http:
@@ -1800,8 +1803,43 @@ spec:
                         required:
                           - pod
                           - command
+                      workloads:
+                        description: The workloads (type Workloads).
+                        type: object
+                        properties:
+                          operation:
+                            description: Stop or Start.
+                            enum:
+                              - Stop
+                              - Start
+                            type: string
+                          namespaces:
+                            description: Namespaces of the workloads.
+                            minItems: 1
+                            maxItems: 64
+                            type: array
+                            items:
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                          exclude:
+                            description: Objects to leave alone, with their pods, as Kind/name or namespace/Kind/name.
+                            maxItems: 512
+                            type: array
+                            items:
+                              minLength: 1
+                              maxLength: 512
+                              type: string
+                          application:
+                            description: "DRApplication whose inventory gives Start its counts (default: an autoscaler's minimum, or 1), and whose data entries account for pods."
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                        required:
+                          - operation
+                          - namespaces
                       timeout:
-                        description: Timeout of one attempt (default 5m; 15s for Notify; none for Plan and Terraform). 0s means no timeout, capped at 30 days.
+                        description: Timeout of one attempt (default 5m; 15s for Notify; 15m for Workloads; none for Plan and Terraform). 0s means no timeout, capped at 30 days.
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32
                         type: string
@@ -1886,7 +1924,7 @@ spec:
                         description: "Subscription: wait until every cluster has applied this exact spec. HelmChart: wait until Clusternet has found the chart. Default false."
                         type: boolean
                       target:
-                        description: Remote cluster to act on (Job, Exec, KubernetesResource, Wait for an object, HTTP with service). The Secret is read as the action's identity; the cluster is accessed as the kubeconfig's user. A rollback defaults to its action's target.
+                        description: Remote cluster to act on (Job, Exec, KubernetesResource, Workloads, Wait for an object, HTTP with service). The Secret is read as the action's identity; the cluster is accessed as the kubeconfig's user. A rollback defaults to its action's target.
                         type: object
                         properties:
                           kubeconfigSecretRef:

@@ -30,6 +30,7 @@ webhooks:
           - drplans
           - drplanexecutions
           - drtriggers
+          - drapplications
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com
@@ -79,6 +80,7 @@ webhooks:
           - drplans
           - drplanexecutions
           - drtriggers
+          - drapplications
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com
