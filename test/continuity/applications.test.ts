@@ -1,6 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { afterAll, expect, it } from 'vitest';
 import { APPLICATION_TYPE } from '../../api/plan/application/names.js';
+import type { DRApplication } from '../../api/plan/application/schema.js';
 import { startJournalBucket } from '../../local/journal-bucket.js';
 import { destroyEnvironment } from '../../local/lose-site.js';
 import { poll } from '../support/poll.js';
@@ -15,7 +16,7 @@ it('a takeover restores an application with its plans, its active site and its i
   const key = { ...APPLICATION_TYPE, namespace: 'default', name: 'shop' };
   const spec = { namespaces: ['shop'], sites: ['east', 'west'], traffic: [] };
   await a.create('DRApplication', 'shop', spec);
-  await poll(async () => (await a.kube.get(key)).status?.surveyedAt);
+  await poll(async () => (await a.kube.get<DRApplication>(key)).status?.surveyedAt);
   const web = {
     namespace: 'shop',
     apiVersion: 'apps/v1',
@@ -42,7 +43,7 @@ it('a takeover restores an application with its plans, its active site and its i
 
   await takeOver(b);
   const { metadata, status } = await poll(
-    () => b.kube.get(key),
+    () => b.kube.get<DRApplication>(key),
     (now) => now.status?.surveyedAt,
   );
   expect(status).toMatchObject(known);

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { API_VERSION, GROUP, LABELS } from '../../api/core/group.js';
 import { APPLICATION_TYPE } from '../../api/plan/application/names.js';
 import { buildMoveDefinitions } from '../../api/plan/application/plans.js';
+import type { DRApplication } from '../../api/plan/application/schema.js';
 import { createClient } from '../../client/api/index.js';
 import { grant } from '../support/accounts.js';
 import { servers } from '../support/servers.js';
@@ -12,7 +13,6 @@ import { condition, openStack, poll, unique, type Stack } from '../support/stack
 import { approveToEnd, cronJob, readState, startSites, workload, type Sites } from './support.js';
 
 let sites: Sites;
-let approver: string;
 const stacks: Stack[] = [];
 beforeAll(async () => {
   sites = await startSites();
@@ -46,7 +46,7 @@ async function prepare(spec: object = { traffic: [] }) {
   for (const site of [sites.a, sites.b])
     await site.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: app } });
   await deploy('web', 2, 0);
-  approver ??= JSON.parse(await succeed('kubectl', 'auth', 'whoami', '-o', 'json')).status.userInfo.username;
+  const approver = await succeed('kubectl', 'auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
   const application = {
     ...APPLICATION_TYPE,
     metadata: { name: 'shop', namespace },
@@ -54,7 +54,7 @@ async function prepare(spec: object = { traffic: [] }) {
       serviceAccountName: 'dr',
       namespaces: [app],
       sites: ['site-a', 'site-b'],
-      approvers: { users: [approver] },
+      approvers: { users: [approver.trim()] },
       ...spec,
     },
   };
@@ -72,7 +72,7 @@ async function prepare(spec: object = { traffic: [] }) {
   const key = { ...APPLICATION_TYPE, namespace, name: 'shop' };
   const awaitReason = (reason: string, name = 'shop') =>
     poll(
-      () => kube.get({ ...key, name }),
+      () => kube.get<DRApplication>({ ...key, name }),
       (now) =>
         condition(now, 'Ready')?.reason === reason &&
         condition(now, 'Ready').observedGeneration === now.metadata.generation,

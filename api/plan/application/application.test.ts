@@ -7,7 +7,7 @@ import { APPLICATION_TYPE } from './names.js';
 import { buildMoveDefinitions } from './plans.js';
 import { checkNamespaceClaim, judgeApplication } from './ready.js';
 import { listNewMoves, recordMove } from './runs.js';
-import { applicationStatusSchema } from './schema.js';
+import { applicationStatusSchema, type DRApplicationStatus as Status } from './schema.js';
 import { recordSurvey } from './survey.js';
 import { validateApplication } from './validate.js';
 
@@ -43,20 +43,20 @@ const silent = (name: string) => ({ site: name, state: 'Silent', message: 'timeo
 const IDLE = { db: 0, web: 0 };
 const LIVE = { db: 1, web: 3 };
 
-function survey(status, minute: number, a, b = site('b', IDLE), more = {}) {
+function survey(status: Status, minute: number, a, b = site('b', IDLE), more = {}) {
   const next = recordSurvey(status, { readings: [a, b], startedAt: at(60 * minute), ...more });
   expect(applicationStatusSchema.safeParse(next).error).toBeUndefined();
   return next;
 }
 const HEALTHY = survey({}, 0, site('a', LIVE));
-const countsOf = ({ inventory }) =>
+const countsOf = ({ inventory }: Status) =>
   Object.fromEntries(
     inventory.workloads.map(({ name, replicas, ready }) => [name, ready ? replicas : 0 - replicas]),
   );
-const gapsOf = ({ gaps = [] }) => gaps.map(({ reason, subject }) => `${reason} ${subject}`);
+const gapsOf = ({ gaps = [] }: Status) => gaps.map(({ reason, subject }) => `${reason} ${subject}`);
 
-const STEPS = { stop: 'Workloads', data: 'Approval', start: 'Workloads' };
-function move(status, to: string, phase: string, steps = {}, spec = {}, more = {}) {
+const STEPS: Record<string, string> = { stop: 'Workloads', data: 'Approval', start: 'Workloads' };
+function move(status: Status, to: string, phase: string, steps = {}, spec = {}, more = {}) {
   const record = {
     to,
     name: `run-${to}`,
@@ -65,7 +65,7 @@ function move(status, to: string, phase: string, steps = {}, spec = {}, more = {
     startTime: at(600),
   };
   const stageStatuses = Object.entries(steps).map(([name, own]) =>
-    sampleStage(name, [sampleAction(name, 0, 1, { type: STEPS[name], ...own })]),
+    sampleStage(name, [sampleAction(name, 0, 1, { type: STEPS[name], ...(own as object) })]),
   );
   const run = {
     metadata: {},
@@ -74,7 +74,7 @@ function move(status, to: string, phase: string, steps = {}, spec = {}, more = {
   };
   return recordMove(shop(status), record, run);
 }
-const allowed = (status) => ['a', 'b'].filter((to) => checkMove(shop(status), to) === undefined);
+const allowed = (status: Status) => ['a', 'b'].filter((to) => checkMove(shop(status), to) === undefined);
 
 describe('the plans of an application', () => {
   const data = [
@@ -309,7 +309,7 @@ describe('the active site', () => {
         })),
       },
     });
-    const list = (status) =>
+    const list = (status: Status) =>
       listNewMoves(shop(status), [plan('a', 20), plan('b', 30, 10, -10)]).map(({ name }) => name);
     const last = { execution: 'r20', startTime: at(20) };
     expect([list({}), list({ move: last }), list({ move: { ...last, running: true } })]).toEqual([
@@ -321,7 +321,7 @@ describe('the active site', () => {
 });
 
 describe('the condition Ready', () => {
-  const judge = (status, checks = 'True', minute = 6) => {
+  const judge = (status: Status, checks = 'True', minute = 6) => {
     const plans = [
       {
         metadata: { name: 'shop-to-b' },
