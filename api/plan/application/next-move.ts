@@ -1,6 +1,6 @@
 /** Decides what a request to leave a site does for one application, so that repeating it is safe (O12.17). Pure. */
 import { buildContinuationSpec, checkContinuable } from '../continuation.js';
-import { earlierExecutionOf, hasStarted, isOpenRun } from '../runs/links.js';
+import { earlierExecutionOf, hasStarted, isOpenRun, startedAt } from '../runs/links.js';
 import { hasRecovered } from '../runs/owed-steps.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
 import { checkMove, movePlanName } from './moves.js';
@@ -28,7 +28,7 @@ export type NextMove =
 const isReal = ({ spec }: DRPlanExecution): boolean => spec.runMode !== 'Preview' && spec.runMode !== 'Drill';
 
 /** An execution that was turned down leaves everything as the one before it did. */
-export const wasTurnedDown = (run: DRPlanExecution): boolean =>
+const wasTurnedDown = (run: DRPlanExecution): boolean =>
   !isOpenRun(run) && (!hasStarted(run) || run.status?.reason === 'Refused');
 
 /** The execution that is under way, or else the newest. Creation times have whole seconds, so links decide first. */
@@ -73,18 +73,18 @@ export function decideNextMove(move: Move, { runMode, preempt, reason }: MoveReq
       ? buildContinuation(run, { preempt })
       : { ...start, spec: { ...start.spec, preempt } };
   }
-  if (run !== undefined && !hasRecovered(run) && hasStoppedHalfway(application, run))
+  // Until the bridge has seen the end of a run, the application's status describes the time before it.
+  const isUnseen = run !== undefined && !hasSeenEnd(application, run);
+  // A continuation is not checked again, so an attempt that changed nothing is started afresh.
+  if (run !== undefined && !hasRecovered(run) && (isUnseen || application.status?.move?.unfinished === true))
     return checkContinuable(run) === undefined ? buildContinuation(run) : start;
+  if (isUnseen) return { kind: 'there', message: `execution "${run.metadata.name}" has just moved it to ${to}` };
   const refusal = checkMove(application, to);
-  if (refusal !== undefined) return { kind: 'there', message: refusal.message };
-  // Until the bridge has seen the end of a move, the application's status describes the time before it.
-  const { uid, state } = application.status?.move ?? {};
-  return run !== undefined && hasRecovered(run) && (uid !== run.metadata.uid || state === 'Running')
-    ? { kind: 'there', message: `execution "${run.metadata.name}" has just moved it to ${to}` }
-    : start;
+  return refusal === undefined ? start : { kind: 'there', message: refusal.message };
 }
 
-/** A continuation is not checked again, so an attempt that changed nothing is started afresh. */
-function hasStoppedHalfway({ status }: DRApplication, run: DRPlanExecution): boolean {
-  return status?.move?.uid !== run.metadata.uid || status?.move?.state !== 'Finished';
+function hasSeenEnd({ status }: DRApplication, run: DRPlanExecution): boolean {
+  const { running = false, startTime = '' } = status?.move ?? {};
+  // Status may have a time in whole seconds.
+  return !running && Date.parse(startTime) > startedAt(run) - 1000;
 }

@@ -1,7 +1,7 @@
 /** `drover failover`, for one application and for all that leave a site (O12.17). */
 import { countOf } from '../../../../api/core/text.js';
 import { findOtherSite, findSiteState } from '../../../../api/plan/application/moves.js';
-import { APPLICATION_KIND_NAME } from '../../../../api/plan/application/names.js';
+import { APPLICATION_KIND_NAME, APPLICATION_TYPE } from '../../../../api/plan/application/names.js';
 import { decideNextMove } from '../../../../api/plan/application/next-move.js';
 import type { Move, MoveRequest, NextMove } from '../../../../api/plan/application/next-move.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
@@ -9,7 +9,7 @@ import { CliError, usageError } from '../../core/cli-error.js';
 import { confirmAction } from '../../core/confirm.js';
 import { quoteShellWord, type CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { parseObjectArgument, typeOfKind } from '../../core/kind-words.js';
+import { parseObjectArgument } from '../../core/kind-words.js';
 import { buildMissingObjectError } from '../../core/not-found.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
@@ -39,7 +39,7 @@ export async function moveApplication(
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const application = await kube.get<DRApplication>({
-    ...typeOfKind(APPLICATION_KIND_NAME),
+    ...APPLICATION_TYPE,
     namespace,
     name,
   });

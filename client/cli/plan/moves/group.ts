@@ -1,6 +1,6 @@
 /** Finds the applications that `--from`, `-A` and `-l` select, with their executions (O12.17). */
 import { findOtherSite, movePlanName } from '../../../../api/plan/application/moves.js';
-import { APPLICATION_KIND_NAME } from '../../../../api/plan/application/names.js';
+import { APPLICATION_TYPE } from '../../../../api/plan/application/names.js';
 import type { Move } from '../../../../api/plan/application/next-move.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
 import { groupBy } from '../../../../api/core/group-by.js';
@@ -10,7 +10,6 @@ import { EXECUTION_TYPE } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import { quoteShellWord, type CommandContext } from '../../core/context.js';
-import { typeOfKind } from '../../core/kind-words.js';
 import { collectListPages } from '../../core/list-all.js';
 import { oneLine } from '../../core/render/text.js';
 import { sendToEach } from '../../core/send-to-each.js';
@@ -43,7 +42,7 @@ export async function selectMoves(context: CommandContext, options: GroupOptions
   const namespace = allNamespaces ? undefined : cluster.namespace;
   const all = await collectListPages<DRApplication, DRApplication>(
     cluster.kube,
-    typeOfKind(APPLICATION_KIND_NAME),
+    APPLICATION_TYPE,
     { namespace, labelSelector: selector, keep: (page) => page },
   );
   const moves = all

@@ -83,6 +83,16 @@ describe('failover --from [O12.17]', () => {
     expect(specs()).toEqual([{ planRef: 'web-to-b', operationType: 'Execute', runMode: 'Emergency' }]);
   });
 
+  it.each([
+    [true, 'web-to-b-1'],
+    [undefined, undefined],
+  ])('continues a failed attempt only if it was left unfinished: %s', async (unfinished, continued) => {
+    putApplication('web', { ...AT_A, move: { startTime: '2031-01-01T00:00:00Z', unfinished } });
+    putRun('web-to-b-1', { phase: 'Failed' });
+    await drover('failover --from a --yes');
+    expect(specs().map((spec) => spec.continueExecutionRef)).toEqual([continued]);
+  });
+
   it('starts nothing for a move that has ended before the status shows it', async () => {
     putApplication('web');
     putRun('web-to-b-1', { phase: 'Succeeded' });
