@@ -133,12 +133,13 @@ describe('migrating clusters', () => {
   it('moves a cluster once the target has its ManifestWorks, or their loss is accepted [M7.3] [M7.4] [M7.5]', async () => {
     const [kept, lost = ''] = await environment.clusters(2);
     const [source, target] = [environment.hub('hub-a'), environment.hub('hub-b')];
-    const work = (namespace: string, name = 'shop') => ({
+    const work = (namespace: string, name = 'shop', labels = {}) => ({
       ...HUB_KINDS.work,
-      metadata: { namespace, name },
+      metadata: { namespace, name, labels },
       spec: {},
     });
-    for (const one of [work(kept), work(lost, 'addon-volsync-deploy-0')]) await source.create(one);
+    const ofAddon = { 'open-cluster-management.io/addon-name': 'volsync' };
+    for (const one of [work(kept), work(lost, 'addon-volsync-deploy-0', ofAddon)]) await source.create(one);
     const config = {
       ...HUB_KINDS.klusterletConfig,
       metadata: { name: lost },

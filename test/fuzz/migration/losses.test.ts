@@ -16,6 +16,8 @@ const TERMINATING = { finalizers: ['held'], deletionTimestamp: 'now' };
 
 const addWork = (hub: MemoryApi, name: string, more = {}) =>
   hub.create({ ...HUB_KINDS.work, metadata: { namespace: 'c1', name, ...more }, spec: {} });
+const addAddonWork = (hub: MemoryApi, addon: string) =>
+  addWork(hub, `addon-${addon}-deploy-0`, { labels: { 'open-cluster-management.io/addon-name': addon } });
 const addConfig = (hub: MemoryApi, name: string, spec: object) =>
   hub.create({ ...HUB_KINDS.klusterletConfig, metadata: { name }, spec });
 function useConfig({ source }: InMemoryHubs, spec: object): void {
@@ -57,8 +59,14 @@ const LOSSES: [title: string, arrange: (world: InMemoryHubs) => unknown, text: s
       ['WorksStayBehind:c1'],
     ],
     [
+      'ManifestWorks that are only named like those of the klusterlet or an add-on',
+      ({ source }) => ['addon-cluster-proxy', 'c1-klusterlet-extras'].map((name) => addWork(source, name)),
+      'ManifestWork c1-klusterlet-extras',
+      ['WorksStayBehind:c1'],
+    ],
+    [
       'an add-on',
-      ({ source }) => addWork(source, 'addon-volsync-deploy-0'),
+      ({ source }) => addAddonWork(source, 'volsync'),
       'hub-b lacks ManagedClusterAddOn volsync;',
       ['WorksStayBehind:c1'],
     ],
@@ -114,8 +122,8 @@ describe.each(['native', 'CloudEvents'])('with %s agents', (transport) => {
   it('moves clusters whose dependencies the target has, without consent [M7.3] [M7.4]', async () => {
     const { world, outcome } = await migrate((hubs) => {
       const { source, target } = hubs;
-      for (const name of ['shop', 'addon-volsync-deploy-0', 'addon-work-manager-deploy-0'])
-        addWork(source, name);
+      for (const name of ['shop', 'c1-klusterlet-crds']) addWork(source, name);
+      for (const addon of ['volsync', 'work-manager']) addAddonWork(source, addon);
       addWork(source, 'retired', TERMINATING);
       useConfig(hubs, MIRROR);
       addConfig(source, 'global', {

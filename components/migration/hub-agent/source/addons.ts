@@ -15,8 +15,7 @@ const RECREATED = new Set([
   'managed-serviceaccount',
 ]);
 
-/** The add-on whose ManifestWork has this name. */
-export const addonOfWork = (work: string): string | undefined =>
-  /^addon-(.+?)(-(deploy|pre-delete)(-.*)?)?$/.exec(work)?.[1];
+/** The add-on framework sets this label on each of its ManifestWorks. */
+export const ADDON_LABEL = 'open-cluster-management.io/addon-name';
 
 export const isRecreatedAddon = (addon: string): boolean => RECREATED.has(addon);

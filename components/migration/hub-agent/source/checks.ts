@@ -1,4 +1,5 @@
 /** Read-only checks of which clusters a spec selects and whether they can be migrated (M3.2). */
+import type { ObjectMeta } from '../../../../api/core/schema.js';
 import {
   ownerMigrationUid,
   HUB_KINDS,
@@ -73,12 +74,12 @@ export async function checkSourceHub(
       uses.push({ kind: 'KlusterletConfig', name: config, cluster: name });
     const holder = ownerMigrationUid(cluster);
     if (holder !== undefined && holder !== context.run.uid) findings.claims[name] = holder;
-    const works: string[] = [];
+    const works: ObjectMeta[] = [];
     for await (const work of iterateHubObjects(context, HUB_KINDS.work, {
       namespace: name,
       metadataOnly: true,
     }))
-      if (work.metadata.deletionTimestamp === undefined) works.push(work.metadata.name);
+      if (work.metadata.deletionTimestamp === undefined) works.push(work.metadata);
     uses.push(...listWorkUses(name, works));
     const bytes = movedObjectsSize(
       toPortableObjects({ cluster, addonConfig: await readAddonConfig(context, name) }),
@@ -109,9 +110,9 @@ export function findMigrationBlocker(cluster: ManagedCluster): string | undefine
 
 function findNamespaceBlocker(
   name: string,
-  found: { works: string[]; bytes: number; provisionedBy: string | undefined },
+  found: { works: ObjectMeta[]; bytes: number; provisionedBy: string | undefined },
 ): string | undefined {
-  if (!found.works.includes(klusterletWorkName(name)))
+  if (!found.works.some((work) => work.name === klusterletWorkName(name)))
     return `it has no ManifestWork ${klusterletWorkName(name)}, so the source cannot configure its klusterlet`;
   if (found.provisionedBy !== undefined)
     return `its namespace has a ${found.provisionedBy}; clusters provisioned by the hub cannot be migrated`;

@@ -1,8 +1,9 @@
 /** Finds the objects on the source that clusters depend on, and that a migration does not move (M7.3, M7.4). */
 import { groupBy } from '../../../../api/core/group-by.js';
+import type { ObjectMeta } from '../../../../api/core/schema.js';
 import type { ClusterDependency } from '../../../../api/migration/messages.js';
 import { klusterletWorkName, type HubStepContext } from '../hub.js';
-import { addonOfWork, isRecreatedAddon } from './addons.js';
+import { ADDON_LABEL, isRecreatedAddon } from './addons.js';
 import { inspectKlusterletConfig } from './klusterlet-settings.js';
 
 /** One cluster's use of one object. */
@@ -12,12 +13,15 @@ export type DependencyUse = Pick<ClusterDependency, 'kind' | 'name'> & { cluster
 const MAX_DEPENDENCY_BYTES = 512 * 1024;
 
 /** Leaves out the ManifestWorks that the target creates by itself. */
-export const listWorkUses = (cluster: string, works: readonly string[]): DependencyUse[] =>
-  works.flatMap((name): DependencyUse[] => {
-    const addon = addonOfWork(name);
-    if (addon !== undefined)
-      return isRecreatedAddon(addon) ? [] : [{ kind: 'ManagedClusterAddOn', name: addon, cluster }];
-    return name.startsWith(klusterletWorkName(cluster)) ? [] : [{ kind: 'ManifestWork', name, cluster }];
+export const listWorkUses = (
+  cluster: string,
+  works: readonly Pick<ObjectMeta, 'name' | 'labels'>[],
+): DependencyUse[] =>
+  works.flatMap(({ name, labels }): DependencyUse[] => {
+    const addon = labels?.[ADDON_LABEL];
+    if (addon) return isRecreatedAddon(addon) ? [] : [{ kind: 'ManagedClusterAddOn', name: addon, cluster }];
+    const isKlusterlet = [klusterletWorkName(cluster), `${klusterletWorkName(cluster)}-crds`].includes(name);
+    return isKlusterlet ? [] : [{ kind: 'ManifestWork', name, cluster }];
   });
 
 /** Returns undefined if there are too many to send, which the run treats like an agent that does not check. */
