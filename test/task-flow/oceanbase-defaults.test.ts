@@ -32,7 +32,14 @@ import {
   SHORT_WAITS,
   useOperatorTestEnvironment,
 } from './support/environment.js';
-import { acceptsLogin, acceptsWrite, listTenantNames, readTenantColumn, runSql } from './support/sql.js';
+import {
+  acceptsLogin,
+  acceptsWrite,
+  listTenantNames,
+  NO_END,
+  readTenantColumn,
+  runSql,
+} from './support/sql.js';
 
 const FOREGROUND = { propagationPolicy: 'Foreground' } as const;
 
@@ -240,21 +247,26 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     expect(space.trace(OBTenant, 'tp')).not.toContain('fencing');
   });
 
-  test('[F8.7] a failover finds a live primary behind an archive, unless the standby is a copy of an earlier state', async ({
+  test('[F7.32] [F8.7] a failover finds a live primary behind an archive, unless the standby is a copy of an earlier state', async ({
     expect,
   }) => {
     const space = await openSites();
     await addTenant(space, 'books', tenantSpec('books', 'east'));
     await createBackupPolicy(space, 'books');
     await space.ready(OBTenantBackupPolicy, 'books');
-    const addStandby = (name: string, replayEnabled: boolean) =>
+    const addStandby = (name: string, replayEnabled?: boolean) =>
       addTenant(space, name, {
         ...restoredTenantSpec(name, 'books', { restore: { replayEnabled } }),
         tenantRole: 'STANDBY',
       });
     const failOver = (name: string, standbyTenant: string) =>
       operate(space, name, { type: 'FAILOVER', failover: { standbyTenant } });
-    await Promise.all([addStandby('replica', true), addStandby('past', false)]);
+    await Promise.all([addStandby('replica'), addStandby('past', false)]);
+    const readEnd = (name: string) => readTenantColumn(space, 'west', name, 'recovery_until_scn');
+    expect([await readEnd('replica'), await readEnd('past')]).toEqual([
+      NO_END,
+      expect.not.stringMatching(NO_END),
+    ]);
     expect([await failOver('early', 'replica'), await failOver('clone', 'past')]).toEqual([
       'FAILED',
       'SUCCESSFUL',

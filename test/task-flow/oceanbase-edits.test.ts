@@ -35,10 +35,9 @@ import {
   SHORT_WAITS,
   useOperatorTestEnvironment,
 } from './support/environment.js';
-import { acceptsLogin, readTenantColumn, runSql } from './support/sql.js';
+import { acceptsLogin, NO_END, readTenantColumn, runSql } from './support/sql.js';
 
 const environment = useOperatorTestEnvironment(oceanbase, await oceanbaseOperator(SHORT_WAITS));
-const NO_END = String(2n ** 62n - 1n);
 
 async function openSites(
   clusters = ['east', 'west'],

@@ -23,9 +23,9 @@ export const OCEANBASE_WARNINGS = {
     'The API server rejects the Pod, and the status of the server says so.',
   ],
   StandbyNotReplaying: [
-    'LostData',
-    'A standby is restored without `replayEnabled`.',
-    'It follows no primary, so a failover to it loses everything after the restored point.',
+    'Requested',
+    'A standby is restored with `replayEnabled: false`, or up to a `timestamp` or `scn` without a replay.',
+    'It stays a copy of that state, so a failover to it has none of the later writes.',
   ],
   TimestampWithoutOffset: [
     'WrongResult',

@@ -64,3 +64,6 @@ export const readTenantColumn = async (
       `SELECT ${column} FROM oceanbase.DBA_OB_TENANTS WHERE tenant_name = '${tenant}'`,
     )
   )[0]?.[column];
+
+/** The `recovery_until_scn` of a replay that does not stop. */
+export const NO_END = String(2n ** 62n - 1n);

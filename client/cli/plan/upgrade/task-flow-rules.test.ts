@@ -34,3 +34,12 @@ it('names the tenants that go to the recycle bin', () => {
     { id: 'recycle-bin', objects: [{ kind: 'OBTenant', ...metadata }] },
   ]);
 });
+
+it('names a restored standby only if it omits replayEnabled', () => {
+  const counts = [undefined, true, false].map((replayEnabled) => {
+    const spec = { forceDelete: true, source: { restore: { replayEnabled, until: { unlimited: true } } } };
+    const status = { tenantRole: 'STANDBY' };
+    return matchFlowRules([{ kind: 'OBTenant', metadata: { name: 'copy' }, spec, status }]).length;
+  });
+  expect(counts).toEqual([1, 0, 0]);
+});

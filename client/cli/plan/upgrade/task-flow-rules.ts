@@ -10,7 +10,10 @@ const KINDS = ['OBCluster', 'OBTenant', 'OBTenantBackupPolicy'];
 interface StoredFlowObject {
   kind: string;
   metadata: { name: string; namespace?: string; annotations?: Record<string, string> };
-  spec?: { forceDelete?: boolean };
+  spec?: {
+    forceDelete?: boolean;
+    source?: { restore?: { replayEnabled?: boolean; until?: { unlimited?: boolean } } };
+  };
   status?: {
     tenantRole?: string;
     supersededBy?: string;
@@ -45,6 +48,14 @@ const RULES: readonly (Omit<AffectedObjects, 'objects'> & {
     id: 'empty-root-password',
     step: 'a primary whose root has an empty password is no longer Ready; give its clients a password, and name its Secret in spec.credentials.root',
     affects: ({ status }) => status?.tenantRole === 'PRIMARY' && !status.credentials?.root,
+  },
+  {
+    id: 'standbys-without-replay',
+    step: 'a restored standby that follows no primary is no longer Ready; set spec.source.restore.replayEnabled to true, or to false to keep its state',
+    affects: ({ spec: { source: { restore } = {} } = {}, status }) =>
+      status?.tenantRole === 'STANDBY' &&
+      restore?.until?.unlimited === true &&
+      restore.replayEnabled === undefined,
   },
   {
     id: 'cluster-defaults',

@@ -23,7 +23,10 @@ export const restoreSource = z
       .describe('The point to restore to. Required, with exactly one of its fields.')
       .optional(),
     description: textField('A note for the restore history of the database.').optional(),
-    replayEnabled: z.boolean().describe('Whether a standby continues to replay the log.').optional(),
+    replayEnabled: z
+      .boolean()
+      .describe('Whether a standby continues to replay the log. Default: true if `until` is `unlimited`.')
+      .optional(),
     replayLogUntil: restorePoint.describe('Where the replay stops. Default: it does not stop.').optional(),
     cancel: z.boolean().describe('Cancels a restore in progress, and drops what it has restored.').optional(),
   })

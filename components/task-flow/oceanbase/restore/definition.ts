@@ -4,7 +4,7 @@ import { OBCluster } from '../kinds/cluster.js';
 import { OBTenantRestore } from '../kinds/restore.js';
 import { MAX_RETRY } from '../relations.js';
 import { requireRoleName, sameRule, violationUnless, warnIfMissing } from '../rules.js';
-import { validateRestoreSource, warnAboutRestoreSource } from './source.js';
+import { isReplayEnabled, validateRestoreSource, warnAboutRestoreSource } from './source.js';
 import { activate, awaitRestore, readRestore, replayLog, startRestore } from './tasks.js';
 import type { Warning } from '../warnings.js';
 
@@ -13,7 +13,7 @@ const { flow } = builders(OBTenantRestore);
 
 const running = { on: 'RUNNING', tasks: [awaitRestore] } as const;
 const isPrimary = ({ spec }: Context): boolean => spec.restoreRole.toUpperCase() === 'PRIMARY';
-const replays = ({ spec }: Context): boolean => spec.source.replayEnabled === true;
+const replays = ({ spec }: Context): boolean => isReplayEnabled(spec.source, spec.restoreRole);
 
 /** A list has a URI for each day of log, which would soon exceed the size of a status. */
 function abbreviateList(list: string): string {

@@ -54,10 +54,14 @@ export const validateRestoreSource = (source: RestoreSource, at: string): Violat
   ...(source.replayLogUntil ? validatePoint(source.replayLogUntil, `${at}.replayLogUntil`) : []),
 ];
 
+/** A standby that stops at the end of the log by omission would lose every later write in a failover (F7.32). */
+export const isReplayEnabled = ({ replayEnabled, until }: RestoreSource, role: string): boolean =>
+  replayEnabled ?? (role.toUpperCase() === 'STANDBY' && until?.unlimited === true);
+
 export const warnAboutRestoreSource = (source: RestoreSource, role: string, at: string): Warning[] => [
   ...warnUnless(
     'StandbyNotReplaying',
-    role.toUpperCase() !== 'STANDBY' || source.replayEnabled === true,
+    role.toUpperCase() !== 'STANDBY' || isReplayEnabled(source, role),
     `${at}.replayEnabled`,
     'is not true, so the standby stays at the restored point and follows no primary',
   ),

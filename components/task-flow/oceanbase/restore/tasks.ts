@@ -6,7 +6,7 @@ import type { Session } from '../database/session.js';
 import type { LogPosition } from '../database/statements/backup.js';
 import { MAX_SCN } from '../database/views/tenant.js';
 import type { TenantRow } from '../database/views/tenant.js';
-import { isDefiniteFailure, waitOnFailure } from '../failures.js';
+import { ignoreFailures, isDefiniteFailure, waitOnFailure } from '../failures.js';
 import { describeJobFailure, isRestoreFor } from '../kinds/jobs.js';
 import type { RestoreJob } from '../kinds/jobs.js';
 import { OBTenantRestore } from '../kinds/restore.js';
@@ -126,7 +126,11 @@ export const replayLog = task('start log replay', {
   run: waitOnFailure(async (c: Context) => {
     const { db, job, row } = await requireRestoredTenant(c);
     const { primaryTenant, source } = c.spec;
-    if (primaryTenant) await ensureLogSource(c, { db, row }, await findTenant(c, primaryTenant));
+    // A restore that has not asked for a replay must not wait for a lost primary. It reads the archive instead.
+    const lost =
+      source.replayEnabled === true ? [] : ['PeerUnreachable', 'ClusterNotFound', 'TenantNotFound'];
+    const primary = primaryTenant ? await ignoreFailures(lost, findTenant(c, primaryTenant)) : undefined;
+    if (primary !== undefined) await ensureLogSource(c, { db, row }, primary);
     const until = requirePosition(source.replayLogUntil ?? { unlimited: true });
     // Only the database can convert its local time, so any limit beyond the restored point counts as that time.
     const isSet =

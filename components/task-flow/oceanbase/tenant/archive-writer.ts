@@ -4,7 +4,7 @@ import { findTenantName } from '../backup-policy/target.js';
 import { isSameLocation, locationOf } from '../backup/destination.js';
 import { OBTenantBackupPolicy } from '../kinds/backup.js';
 import { OBTenant } from '../kinds/tenant.js';
-import { parseRestorePoint } from '../restore/source.js';
+import { isReplayEnabled, parseRestorePoint } from '../restore/source.js';
 import { sourceTenantName } from './desired.js';
 import type { FoundTenant } from './lookup.js';
 
@@ -21,7 +21,8 @@ function listFollowedLocations({ object, row }: FoundTenant): string[] {
   const restore = spec?.source?.restore;
   if (row.role !== 'STANDBY' || spec === undefined || sourceTenantName(spec) !== '') return [];
   if (
-    restore?.replayEnabled !== true ||
+    restore === undefined ||
+    !isReplayEnabled(restore, spec.tenantRole) ||
     parseRestorePoint(restore.replayLogUntil ?? { unlimited: true })?.kind !== 'end'
   )
     return [];

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { EditRule, EditRules, SpecOf } from 'drover/operator';
 import type { RestoreSource } from '../kinds/restore.js';
 import type { OBTenant } from '../kinds/tenant.js';
+import { isReplayEnabled } from '../restore/source.js';
 import { sameRule, UNUSED_FIELD } from '../rules.js';
 import { isOtherCharset, isStandby, sourceTenantName } from './desired.js';
 import { REPLAY_FIELDS, type TenantFacts } from './observe.js';
@@ -28,7 +29,8 @@ const REPLAY: Rule = {
     facts?.replay.kind === 'differs'
       ? facts.isReplayRequested
       : facts?.replay.kind === 'matches' || undefined,
-  allows: ({ source }) => source?.restore === undefined || source.restore.replayEnabled === true,
+  allows: ({ source, tenantRole }) =>
+    source?.restore === undefined || isReplayEnabled(source.restore, tenantRole),
 };
 
 export const edits: EditRules<typeof OBTenant, Facts> = {

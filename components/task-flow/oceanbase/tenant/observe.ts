@@ -15,7 +15,7 @@ import {
   nextOriginOf,
   type Followed,
 } from './lineage.js';
-import { compareReplay, type ReplayState } from './replay.js';
+import { compareReplay, describeMissingReplay, type ReplayState } from './replay.js';
 import { describeOutage } from './serving.js';
 import { OBTenantRestore, type RestoreSource } from '../kinds/restore.js';
 
@@ -93,7 +93,7 @@ export async function observe(
       charset,
       outage,
       ...(users ?? { root: { secret: rootSecretOf(object) }, standbyUser: { secret: undefined } }),
-      lag: describeLag(row, Date.now()),
+      lag: describeLag(row, Date.now()) ?? describeMissingReplay(c.spec, row),
       successor,
       fencedBy,
       isFenceLifted: keptFence !== undefined && isFenceLifted(seen, all),
