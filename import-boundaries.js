@@ -161,7 +161,7 @@ export const ALLOWED_IMPORTS = {
 
 /** The modules of `api/` that workflow code may import. They use no schemas, YAML, Node.js APIs or clients. */
 const SANDBOX_API = [
-  'core/(duration|graph|group|json|phase|refusal|release|schema|sha256|text|trace-context|version|wait|warning)',
+  'core/(duration|graph|group|json|phase|refusal|release|request-age|schema|sha256|text|trace-context|version|wait|warning)',
   'placement/(awaited-claims|control|names|peer-copy|recorded-copy|recorded-plan|requests|situation|steps|token)',
   'migration/(hub-link|messages|names|schema|signed-token|stages|warnings)',
   'plan/(consent|continuation|outage|progress|reasons|status-actions|types)',

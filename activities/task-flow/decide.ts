@@ -1,14 +1,10 @@
 /** Decides what follows from an object's status (F2.1). */
+import { MAX_REQUEST_AGE_MS } from '../../api/core/request-age.js';
 import { isTerminating } from '../../api/task-flow/context.js';
 import type { ReadContext } from '../../api/task-flow/context.js';
 import { initialStatusOf, isFinalRunStatus } from '../../api/task-flow/definition.js';
 import type { Definition } from '../../api/task-flow/definition.js';
-import {
-  getFlowAnnotation,
-  isRequestTooOld,
-  MAX_REQUEST_AGE_MS,
-  requestedAt,
-} from '../../api/task-flow/annotations.js';
+import { getFlowAnnotation, isRequestTooOld, requestedAt } from '../../api/task-flow/annotations.js';
 import { failed } from '../../api/task-flow/outcomes.js';
 import { ARCHIVED } from '../../workflows/task-flow/contract.js';
 import type { FlowDecision, FlowReply } from '../../workflows/task-flow/contract.js';

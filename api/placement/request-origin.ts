@@ -1,13 +1,12 @@
 /** Who has requested the move in a spec, and when (P9.6, P9.7). Pure. */
 import { isObject, parseJson } from '../core/json.js';
+import { isFreshRequestTime } from '../core/request-age.js';
 import { PLACEMENT_ANNOTATIONS } from './names.js';
-import { MAX_MOVE_REQUEST_AGE_MS } from './requests.js';
 import type { DRPlacementControl } from './types.js';
 
 type FieldOwner = NonNullable<DRPlacementControl['metadata']['managedFields']>[number];
 
 const MOVE_FIELDS = ['action', 'failoverCluster', 'preferredCluster'] as const;
-const MAX_AHEAD_MS = 300_000;
 /** Clients that write a whole manifest without a server-side apply. */
 const MANIFEST_WRITERS =
   /^(kubectl-client-side-apply|kubectl-replace|argocd-controller|helm(-controller)?|kapp)$/;
@@ -46,7 +45,5 @@ export function isActionDeclared({ metadata, spec }: DRPlacementControl): boolea
 /** The object's request time, unless it is too old or too far ahead to stand for a request. */
 export function findFreshRequestTime({ metadata }: DRPlacementControl, now: number): string | undefined {
   const at = Date.parse(metadata.annotations?.[PLACEMENT_ANNOTATIONS.requestedAt] ?? '');
-  return now - at <= MAX_MOVE_REQUEST_AGE_MS && at - now <= MAX_AHEAD_MS
-    ? new Date(at).toISOString()
-    : undefined;
+  return isFreshRequestTime(at, now) ? new Date(at).toISOString() : undefined;
 }

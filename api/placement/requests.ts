@@ -8,7 +8,7 @@ import { isObject, parseJson } from '../core/json.js';
 export type PlacementStepRequest =
   | { verb: 'retry' | 'skip'; plan: number; /** Such as `F5`, or `pause`. */ step: string }
   | { verb: 'acceptLoss'; /** The generation of the spec that requests the move. */ generation: number }
-  | { verb: 'abandon'; /** A cluster, or `plan`. */ what: string };
+  | { verb: 'abandon'; /** A cluster, or `plan`. */ what: string; acceptsLoss?: true };
 
 /**
  * A parsed request. `adopt` is handled by the bridge, which starts the next epoch in the Temporal service it is
@@ -18,6 +18,9 @@ export type ParsedPlacementRequest =
   | PlacementStepRequest
   | { verb: 'adopt' }
   | { verb: 'malformed'; message: string };
+
+/** The value of `abandon` that also gives up the last copy of the data (P12.8). */
+export const formatAbandonWithLoss = (cluster: string): string => `${cluster}/accept-loss`;
 
 /** Parses the value of the `resolve` or `abandon` annotation. */
 export function parsePlacementRequest({
@@ -31,10 +34,12 @@ export function parsePlacementRequest({
     verb: 'malformed',
     message: `annotation ${annotation} is ${JSON.stringify(text.slice(0, 80))}; allowed: ${allowed}`,
   });
-  if (verb === 'abandon')
-    return /^[a-z0-9][-a-z0-9.]{0,252}$/.test(text)
-      ? { verb, what: text }
-      : malformed(PLACEMENT_ANNOTATIONS.abandon, 'the name of a cluster, or plan');
+  if (verb === 'abandon') {
+    const [, what, consent] = /^([a-z0-9][-a-z0-9.]{0,252})(\/accept-loss)?$/.exec(text) ?? [];
+    return what === undefined
+      ? malformed(PLACEMENT_ANNOTATIONS.abandon, 'the name of a cluster, or plan, or CLUSTER/accept-loss')
+      : { verb, what, ...(consent !== undefined && { acceptsLoss: true }) };
+  }
   if (text === 'adopt') return { verb: 'adopt' };
   const [, generation] = /^accept-loss\/(\d{1,9})$/.exec(text) ?? [];
   if (generation !== undefined) return { verb: 'acceptLoss', generation: Number(generation) };
@@ -75,6 +80,3 @@ export function parseStaleRequest(text = ''): StaleRequest | undefined {
     ? (value as unknown as StaleRequest)
     : undefined;
 }
-
-/** As for a task flow, a request is fresh for this long (F1.4). */
-export const MAX_MOVE_REQUEST_AGE_MS = 900_000;

@@ -348,6 +348,22 @@ describe('a DRPlacementControl', () => {
     ]);
   });
 
+  it('fails over with a network mapping, but does not relocate [P18.7]', () => {
+    const mapped = policy();
+    mapped.spec.networkMappingRef = { name: 'ips' };
+    const context = contextWith({ policy: mapped, isDeployed: true, home: 'east' });
+    const moves = [
+      { action: 'Failover', failoverCluster: 'west' },
+      { action: 'Relocate', preferredCluster: 'east' },
+      { action: 'Relocate', preferredCluster: 'west' },
+    ] as const;
+    expect(moves.map((move) => validateDrpcSpec(drpc(move), context).map(({ kind }) => kind))).toEqual([
+      ['warning'],
+      ['warning'],
+      ['refused'],
+    ]);
+  });
+
   it("waits for the policy's peerClasses before the first deployment only [P22.4]", () => {
     const pending = policy();
     pending.status?.conditions?.push({ type: 'PeerClassesDiscovered', status: 'Unknown', reason: 'Pending' });

@@ -69,7 +69,7 @@ export function validateDrpcSpec(drpc: DRPlacementControl, context: DrpcValidati
     ...checkDryRun(drpc, context),
     ...checkProtectedNamespaces(drpc, context),
     ...checkUnsupported(context),
-    ...checkNetworkMapping(context),
+    ...checkNetworkMapping(drpc, context),
     ...checkNames(drpc, context),
     ...checkIgnoredPreferredCluster(drpc, context),
   ];
@@ -299,11 +299,15 @@ const checkUnsupported = ({ unsupported }: DrpcValidationContext): DrpcFinding[]
   );
 
 /** P18.7. An application that Drover already protects must still be able to fail over. */
-function checkNetworkMapping({ policy, isDeployed }: DrpcValidationContext): DrpcFinding[] {
+function checkNetworkMapping(
+  { spec }: DRPlacementControl,
+  { policy, isDeployed, home }: DrpcValidationContext,
+): DrpcFinding[] {
   if (policy?.spec.networkMappingRef === undefined) return [];
-  const message = `DRPolicy "${policy.metadata.name}" has spec.networkMappingRef, but Drover does not translate the static IP addresses of virtual machines; use a policy without it`;
+  const message = `DRPolicy "${policy.metadata.name}" has spec.networkMappingRef, but Drover does not translate the static IP addresses of virtual machines; ${isDeployed ? 'to relocate with the same addresses, remove that field' : 'use a policy without it'}`;
+  const relocates = spec.action === 'Relocate' && home !== undefined && spec.preferredCluster !== home;
   return [
-    isDeployed
+    isDeployed && !relocates
       ? { kind: 'warning', reason: 'NetworkMappingIgnored', message }
       : refused(message, 'UnsupportedField'),
   ];

@@ -1,4 +1,5 @@
 /** Annotations and labels of the kit. */
+import { MAX_REQUEST_AGE_MS } from '../core/request-age.js';
 import type { Resource } from './kind.js';
 
 /** The label on an operator's CRDs, with the value `flows` or `rescue`. The CLI uses it to discover kinds. */
@@ -50,9 +51,6 @@ export const describeDeletionConsent = (
 
 export const describeProtection = (kind: { group: string; kind: string }, object: Resource): string =>
   `${kind.kind} "${object.metadata.name}" is protected; to delete it, ${describeDeletionConsent(kind, object)}`;
-
-/** A run or rescue that does not start within this time of its request never starts. */
-export const MAX_REQUEST_AGE_MS = 900_000;
 
 /** When a run or a rescue was requested. */
 export const requestedAt = (kind: { group: string }, object: Resource): string =>

@@ -3,16 +3,10 @@ import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { isObject, parseJson } from '../../api/core/json.js';
 import type { Refusal } from '../../api/core/refusal.js';
+import { isFreshRequestTime, MAX_REQUEST_AGE_MS } from '../../api/core/request-age.js';
 import type { Resource } from '../../api/task-flow/kind.js';
-import {
-  flowAnnotationKey,
-  getFlowAnnotation,
-  MAX_REQUEST_AGE_MS,
-  requestedAt,
-} from '../../api/task-flow/annotations.js';
+import { flowAnnotationKey, getFlowAnnotation, requestedAt } from '../../api/task-flow/annotations.js';
 import { isGitOps, findRestoreKey } from '../../api/core/foreign-marks.js';
-
-const MAX_AHEAD_MS = 300_000;
 
 /** Whether an object that has no workflow yet is a copy of another object. */
 export function isCopiedObject({ metadata }: Resource): boolean {
@@ -45,8 +39,7 @@ export function checkRequestFreshness(
   if (stated === undefined && isGitOps(object.metadata))
     return tooOld('the object is managed by a GitOps tool and has no request time');
   const at = requestedAt(kind, object);
-  const age = now - Date.parse(at);
-  return age <= MAX_REQUEST_AGE_MS && age >= -MAX_AHEAD_MS
+  return isFreshRequestTime(Date.parse(at), now)
     ? undefined
     : tooOld(`the request was made at "${at}" and did not start within ${MAX_REQUEST_AGE_MS / 1000} s`);
 }

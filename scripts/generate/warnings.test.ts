@@ -63,16 +63,10 @@ const HARMFUL: Record<string, string[]> = {
     'UndeclaredVariable',
     'VariableLost',
   ],
-  Placement: [
-    'AbandonsOnlyCopy',
-    'ClaimsNotChecked',
-    'ClaimsNotRestored',
-    'NetworkMappingIgnored',
-    'VrgWithoutWork',
-  ],
+  Placement: ['ClaimsNotChecked', 'NetworkMappingIgnored', 'VrgWithoutWork'],
   'Hub migration': ['FewerGuarantees'],
   'Task flows': ['Unsettled'],
-  OceanBase: ['StandbyNotReplaying', 'TimestampWithoutOffset'],
+  OceanBase: ['TimestampWithoutOffset'],
 };
 
 const CODES = Object.values(ALL_WARNINGS).flatMap((entries) => Object.keys(entries));

@@ -245,3 +245,16 @@ it(
     await app.remove();
   },
 );
+
+it('abandons the silent primary of a deletion only with --accept-loss [P12.8]', LONG_TIMEOUT, async () => {
+  const app = await new TestApplication(env, 'given-up').deploy();
+  await env.east.updateSettings({ viewDead: true });
+  await env.hub.delete(app.key);
+  await app.waitUntilWaitingAt('X1');
+  const abandon = (...flags: string[]) => cli(app, 'abandon', 'app', 'east', '--yes', ...flags);
+  expect((await abandon()).code).toBe(1);
+  await app.waitForEvent('DRPCResolveRefused', 'abandon app east --accept-loss');
+  expect((await abandon('--accept-loss')).code).toBe(0);
+  await app.waitUntilDeleted();
+  await env.reset();
+});

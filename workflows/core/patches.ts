@@ -112,6 +112,10 @@ export const PATCHES = {
     'A move that has waited, or that an apply repeats, needs a new request.',
   ],
   'placement-keeps-idle-copy': ['0.5.0', "A failover to the primary leaves the peer's copy as it is."],
+  'placement-guards-last-copy': [
+    '0.5.0',
+    'Every deletion asks the primary first, and abandoning the last copy needs an accepted loss.',
+  ],
 
   // Hub migration
   'migration-reports-every-block': ['0.2.0', 'Every change in why a send fails is reported.'],

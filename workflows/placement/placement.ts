@@ -154,14 +154,7 @@ function listenForManualRequests(
     });
     if (verification.kind === 'refused') return { kind: 'refused', message: verification.message };
     const { placement } = opened;
-    const refusal =
-      placement === undefined
-        ? undefined
-        : validatePlacementManualRequest(
-            placement.state,
-            request,
-            placement.effects.retiring() !== undefined,
-          );
+    const refusal = placement === undefined ? undefined : validatePlacementManualRequest(placement, request);
     // Queue rejected requests too, so that a user who set the annotation gets an Event.
     manualRequests.push(request);
     return refusal === undefined

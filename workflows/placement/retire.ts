@@ -14,6 +14,7 @@ import { writePlacementObject } from './writes.js';
 import type { PlacementContext } from './context-types.js';
 import type { PlacementState } from './state.js';
 import { findUnsafeDeletion, holdsStoppedVolumes, prepareDeletion } from './upkeep/safe-deletion.js';
+import { findPrimaryCluster } from './requests/deletion-gate.js';
 import { handlePlacementManualRequest } from './requests/manual-requests.js';
 import { warningEvent } from '../../api/core/warning.js';
 
@@ -42,7 +43,7 @@ export async function deletePlacement(placement: PlacementContext): Promise<void
   const leavesVrgs = holdsStoppedVolumes(state) && effects.isPatched('placement-leaves-stopped-volumes');
   // A fence of 0 means that nothing was ever adopted.
   if (a !== undefined && b !== undefined && state.fence > 0) {
-    const home = state.home ?? a;
+    const home = findPrimaryCluster(placement) ?? a;
     if (!leavesVrgs) {
       await deleteVrg(placement, otherClusterOf([a, b], home), { isHome: false });
       await deleteVrg(placement, home, { isHome: true });

@@ -19,7 +19,7 @@ export const PLACEMENT_WARNINGS = {
   NetworkMappingIgnored: [
     'WrongResult',
     'The DRPolicy of a deployed application has `networkMappingRef`.',
-    'After a move, virtual machines keep the static addresses of the other site.',
+    'After a failover, virtual machines keep the static addresses of the other site. A relocation is refused.',
   ],
   ManagedAnnotation: [
     'Harmless',
@@ -72,9 +72,9 @@ export const PLACEMENT_WARNINGS = {
     'Those claims start empty, and an incomplete copy replaces the whole one.',
   ],
   ClaimsNotRestored: [
-    'LostData',
-    'The application starts on the target without the data of some claims.',
-    'It runs with empty or incomplete volumes. PersistentVolumes that stay in an S3 store can fail the next restore.',
+    'Requested',
+    'A user has skipped the wait for claims that the target cannot restore, or has accepted their loss.',
+    'The application runs with empty or incomplete volumes. PersistentVolumes that stay in an S3 store can fail the next restore.',
   ],
   ClaimsNotChecked: [
     'LostData',
@@ -102,9 +102,9 @@ export const PLACEMENT_WARNINGS = {
     'The application can run on both clusters or on neither, until the cluster returns and is cleaned up.',
   ],
   AbandonsOnlyCopy: [
-    'LostData',
+    'Requested',
     'The cluster to abandon is the silent primary of a deleted placement, or has the only whole copy in a failover that release 0.4.0 began.',
-    'The last copy is deleted or overwritten, without a separate acceptance of the loss.',
+    'The request is refused. With `--accept-loss`, the last copy is deleted or overwritten.',
   ],
   WorkflowReplaced: [
     'Requested',

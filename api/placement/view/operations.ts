@@ -6,7 +6,7 @@ import { describeAbandonedCopy } from '../evacuation.js';
 import { PLACEMENT_KIND_NAMES } from '../kind-names.js';
 import { PLACEMENT_ANNOTATIONS } from '../names.js';
 import { recordedPlanOf } from '../recorded-plan.js';
-import { listStepRequests } from '../requests.js';
+import { formatAbandonWithLoss, listStepRequests } from '../requests.js';
 import { outlineOf } from '../steps.js';
 import type { DRPlacementControl } from '../types.js';
 import { readPlacementWaits } from '../waits.js';
@@ -110,9 +110,9 @@ function listAbandonments(control: DRPlacementControl): PlacementRequest[] {
   if (plan === undefined) return [];
   const abandon = { id: 'abandon', isDangerous: true, verb: 'abandon' } as const;
   if (control.metadata.deletionTimestamp !== undefined) {
-    const choices = plan.clusters.map((value) => ({
-      value,
-      description: describeAbandonment(control, value),
+    const choices = plan.clusters.map((cluster) => ({
+      value: describeAbandonedCopy(control, cluster) === undefined ? cluster : formatAbandonWithLoss(cluster),
+      description: describeAbandonment(control, cluster),
     }));
     if (plan.done === undefined)
       choices.push({

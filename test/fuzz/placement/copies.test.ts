@@ -1,5 +1,6 @@
 /** Moves while the peer's copy is incomplete or old (P29). */
 import { describe, expect, it } from 'vitest';
+import { RECORDED_ANNOTATIONS } from '../../../workflows/placement/moves/plan.js';
 import { createRandom } from '../../faults/random.js';
 import { dumpDriverState, type PlacementDriver } from './driver.js';
 import {
@@ -209,6 +210,17 @@ describe('a failover that went on from an incomplete copy [P29.3]', () => {
     expect(driver.world.plans.at(-1)?.loss).toBe('Accepted');
   });
 
+  it('needs an accepted loss to abandon it in a plan of release 0.4.0 [P12.8]', async () => {
+    const driver = await failedBackFromDeadWest();
+    delete driver.placement.state.running?.record.loss;
+    sendRequest(driver, { verb: 'abandon', what: 'west' });
+    await reconcileFor(driver, 3);
+    expect(stuckOf(driver)).toBe('F8 SourceStillPrimary');
+    sendRequest(driver, { verb: 'abandon', what: 'west', acceptsLoss: true });
+    await reconcileFor(driver, 3);
+    expect(driver.events.join('\n')).toContain('DRPCAbandoned: west was abandoned');
+  });
+
   it('releases it if it then reports a sync that had completed unseen', async () => {
     const driver = await duringResync();
     const { world } = driver;
@@ -319,10 +331,88 @@ describe('a deletion', () => {
   it.each(['returns', 'is abandoned'])('goes on when the primary %s [P12.6]', async (how) => {
     const driver = await deletedInOutage();
     if (how === 'returns') driver.world.clusters.east.alive = true;
-    else sendRequest(driver, { verb: 'abandon', what: 'east' });
+    else sendRequest(driver, { verb: 'abandon', what: 'east', acceptsLoss: true });
     await runUntilStable(driver);
     expect(driver.world).toMatchObject({ released: true, violations: [] });
     expect(driver.world.works.west).toBeUndefined();
+  });
+
+  it.each([
+    ['while it is held', true],
+    ['before it has asked the primary', false],
+  ])('refuses to abandon the primary without an accepted loss, %s [P12.8]', async (_, isHeld) => {
+    const driver = isHeld ? await deletedInOutage() : await driverAfter();
+    driver.world.clusters.east.alive = false;
+    driver.world.deleting = true;
+    sendRequest(driver, { verb: 'abandon', what: 'east' });
+    await reconcileFor(driver);
+    expect(driver.events.join('\n')).toMatch(/DRPCResolveRefused: .*abandon app east --accept-loss/);
+    expect(driver.world.works.west?.deleting).toBe(false);
+  });
+
+  it("abandons a primary that is lost after the peer's copy is gone, without consent [P12.8]", async () => {
+    const driver = await driverAfter();
+    const { world, beforeEffect } = driver;
+    world.deleting = true;
+    driver.beforeEffect = (what) => {
+      beforeEffect(what);
+      world.clusters.east.alive &&= world.works.west !== undefined;
+      if (what === 'wait' && !world.clusters.east.alive)
+        sendRequest(driver, { verb: 'abandon', what: 'east' });
+      if (driver.events.join().includes('DRPCResolveRefused')) throw new Error('refused');
+    };
+    await runUntilStable(driver);
+    expect(world.released).toBe(true);
+  });
+
+  describe.each([
+    [
+      'has resumed a deploy',
+      async (driver: PlacementDriver) => {
+        const { world } = driver;
+        world.clusters.west.alive = false;
+        driver.restart();
+        await driver.until('D4', () => driver.step() === 'D4');
+        driver.restart();
+        await driver.until('D2', () => driver.step() === 'D2');
+        world.clusters.east.alive = false;
+        world.clusters.west.alive = true;
+      },
+    ],
+    [
+      'is paused on a restored hub',
+      async (driver: PlacementDriver) => {
+        driver.world.clusters.east.alive = false;
+        restoreHub(driver.world);
+        delete driver.world.annotations[RECORDED_ANNOTATIONS.plan];
+        driver.restart();
+        await driver.until('the pause', () => driver.placement.state.paused !== undefined);
+      },
+    ],
+  ])('of a placement that %s', (_, arrange) => {
+    it.each(['returns', 'is left', 'is given up'])(
+      'keeps the copy until the silent primary %s [P12.6] [P12.8]',
+      async (how) => {
+        const driver = await driverAfter();
+        const { world } = driver;
+        await arrange(driver);
+        expect(driver.placement.state.home).toBeUndefined();
+        world.deleting = true;
+        sendRequest(driver, { verb: 'abandon', what: 'east' });
+        await reconcileFor(driver);
+        expect([stuckOf(driver), world.works.west?.deleting]).toEqual(['X1 ClusterUnreachable', false]);
+        if (how === 'returns') world.clusters.east.alive = true;
+        else if (how === 'is given up')
+          sendRequest(driver, { verb: 'abandon', what: 'east', acceptsLoss: true });
+        else {
+          driver.setSpec(failoverSpec('west'));
+          await driver.until('F8', () => driver.step() === 'F8');
+          sendRequest(driver, { verb: 'abandon', what: 'east' });
+        }
+        await runUntilStable(driver);
+        expect([world.released, world.clusters.west.workload]).toEqual([true, how === 'is left']);
+      },
+    );
   });
 
   it('waits for a failback to the only whole copy [P12.6]', async () => {

@@ -230,6 +230,16 @@ async function expectSafeHistory(
   expectSafeEnd(history, to);
 }
 
+/** A new epoch resumes a deploy, both clusters stop, and the placement is deleted. */
+const DELETED_IN_RESUMED_DEPLOY: GeneratedEvent[] = [
+  { pick: 903, steps: 0, stepsFromRest: Infinity, effects: 1, losesWorkflow: true },
+  { pick: 527, steps: 2, stepsFromRest: 5, effects: 0, losesWorkflow: true },
+  { pick: 906, steps: 0, stepsFromRest: 7, effects: 2, losesWorkflow: false },
+  { pick: 557, steps: 0, stepsFromRest: 2, effects: 1, losesWorkflow: false },
+  { pick: 100, steps: Infinity, stepsFromRest: Infinity, effects: 2, losesWorkflow: false },
+  { pick: 993, steps: Infinity, stepsFromRest: 3, effects: 0, losesWorkflow: false },
+];
+
 const cluster = fc.constantFrom(...CLUSTERS);
 const sized = (numRuns: number) => ({
   numRuns: Number(cases ?? numRuns),
@@ -291,7 +301,7 @@ it(
         ),
       ),
     );
-    await fc.assert(property, sized(200));
+    await fc.assert(property, { ...sized(200), examples: [[DELETED_IN_RESUMED_DEPLOY, 'west']] });
   },
 );
 

@@ -36,7 +36,9 @@ export function reportPaused(placement: PlacementContext): void {
     available: { status, reason: isAllowed ? 'WaitForUser' : 'Paused', message, observedGeneration },
     peerReady: { status, reason: 'Paused', message, observedGeneration },
   };
-  if (reason === undefined) delete state.stuck;
+  if (placement.heldDeletion !== undefined)
+    recordWait(placement, { ...placement.heldDeletion, isFinal: true }, 0);
+  else if (reason === undefined) delete state.stuck;
   else {
     const waiting = {
       reason,

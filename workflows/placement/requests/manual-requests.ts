@@ -1,6 +1,7 @@
 /** Handles manual requests to a placement: retry, skip, abandon and accepted losses (P11.3, P12.3, P27.4). */
 import { outlineOf, REQUEST_GATES } from '../../../api/placement/steps.js';
 import { isDeclaredLoss } from '../../../api/placement/peer-copy.js';
+import { formatAbandonWithLoss } from '../../../api/placement/requests.js';
 import type { PlacementResolveRequest } from '../contract.js';
 import { clearWait, recordPlacementAnnotations, queuePlacementEvent } from '../context.js';
 import type { PlacementContext } from '../context-types.js';
@@ -13,6 +14,7 @@ import { FAILOVER_SECONDARY, placementStepOf } from '../moves/steps.js';
 import { isOverrulable } from '../status/wait-records.js';
 import { writePlacementObject } from '../writes.js';
 import { FAILURE_EVENT, warningEvent } from '../../../api/core/warning.js';
+import { releasesLastCopy } from './deletion-gate.js';
 import { withdrawMoveTo } from './stale-request.js';
 
 const MAX_REQUEST_IDS = 50;
@@ -30,8 +32,7 @@ export async function handlePlacementManualRequest(
   const refusal =
     effects.now() - Date.parse(request.at) > MAX_AGE_MS
       ? `${describeRequest(request)} was requested at ${request.at}, more than an hour ago; request it again`
-      : (validatePlacementManualRequest(state, request, effects.retiring() !== undefined) ??
-        (await storeRefusal(placement, request)));
+      : (validatePlacementManualRequest(placement, request) ?? (await storeRefusal(placement, request)));
   const who = request.requestedBy ?? 'unknown user';
   if (refusal !== undefined) {
     queuePlacementEvent(placement, FAILURE_EVENT, 'DRPCResolveRefused', `${who}: ${refusal}`);
@@ -58,14 +59,22 @@ export async function recordAcceptedLoss(placement: PlacementContext): Promise<v
 }
 
 function describeRequest(request: PlacementResolveRequest): string {
-  if (request.verb === 'abandon') return `abandon ${request.what}`;
+  if (request.verb === 'abandon')
+    return `abandon ${request.what}${request.acceptsLoss === true ? ', and accept the loss' : ''}`;
   if (request.verb === 'acceptLoss')
     return `accept the loss of claims in the move of generation ${request.generation}`;
   return `${request.verb} ${request.step} of plan ${request.plan}`;
 }
 
 /** Returns why the request cannot be executed now, or undefined if it can. */
-export function validatePlacementManualRequest(
+export const validatePlacementManualRequest = (
+  placement: PlacementContext,
+  request: PlacementResolveRequest,
+): string | undefined =>
+  findStateRefusal(placement.state, request, placement.effects.retiring() !== undefined) ??
+  findLastCopyRefusal(placement, request);
+
+function findStateRefusal(
   state: PlacementState,
   request: PlacementResolveRequest,
   isDeleting: boolean,
@@ -102,6 +111,26 @@ export function validatePlacementManualRequest(
   return verb === 'retry' || placementStepOf(name).skippable === true
     ? undefined
     : `${step} cannot be skipped`;
+}
+
+/** Abandoning a cluster gives up no data on its peer, and no only whole copy, unless the request accepts that (P12.8). */
+function findLastCopyRefusal(
+  placement: PlacementContext,
+  request: PlacementResolveRequest,
+): string | undefined {
+  if (request.verb !== 'abandon' || request.acceptsLoss === true) return undefined;
+  const { state, effects, name } = placement;
+  const { what } = request;
+  const record = state.running?.record;
+  // The plans of release 0.4.0 record no pending loss.
+  const isOnlyWholeCopy =
+    state.stuck?.reason === 'SourceStillPrimary' && record?.home === what && record.loss === undefined;
+  if (!isOnlyWholeCopy && !releasesLastCopy(placement, what)) return undefined;
+  if (!effects.isPatched('placement-guards-last-copy')) return undefined;
+  const stake = isOnlyWholeCopy
+    ? `${what} has the only whole copy, which is overwritten when it responds; to keep it, fail back`
+    : `${what} is the primary, so the deletion would remove the last copy from its peer; to keep it, fail over`;
+  return `${stake}. To give it up, run \`drover placement abandon ${name.name} ${what} --accept-loss -n ${name.namespace}\`, which sets the annotation to "${formatAbandonWithLoss(what)}"`;
 }
 
 /** Whether the step waits for a reason that the user may overrule, although it cannot be skipped otherwise. */

@@ -3,12 +3,9 @@
  * outage or for too long, when its target is abandoned, or when an apply repeats it. A stale request leaves no healthy
  * primary until it has a new request time.
  */
+import { MAX_REQUEST_AGE_MS } from '../../../api/core/request-age.js';
 import { PLACEMENT_ANNOTATIONS } from '../../../api/placement/names.js';
-import {
-  formatMoveKey,
-  MAX_MOVE_REQUEST_AGE_MS,
-  type StaleRequest,
-} from '../../../api/placement/requests.js';
+import { formatMoveKey, type StaleRequest } from '../../../api/placement/requests.js';
 import type { PlacementContext } from '../context-types.js';
 import { recordPlacementAnnotations } from '../context.js';
 import type { PlacementObservation } from '../contract/observation.js';
@@ -150,7 +147,7 @@ export async function ageWaitingRequest(
   const isStale =
     heldInOutage === intent.generation ||
     (target.kind === 'Unknown' && ['NotAvailable', 'NoManagedCluster'].includes(target.reason)) ||
-    effects.now() - request.since > MAX_MOVE_REQUEST_AGE_MS;
+    effects.now() - request.since > MAX_REQUEST_AGE_MS;
   if (!isStale || !effects.isPatched('placement-holds-stale-request')) return;
   delete state.heldInOutage;
   if (!isOverruled(placement, intent)) await markStale(placement, intent, 'wait');

@@ -153,6 +153,7 @@ function addRecoveryCommands(placement: Command, perform: CommandRunner): void {
       'Finishes the cleanup after a failover, or a deletion, without waiting for a cluster. During a deletion, "plan" ends the running plan in its current state.',
     );
   addSelection(abandon, 'the cluster, or plan')
+    .option('--accept-loss', 'continue although the last copy of the data is then deleted or overwritten')
     .addOption(changeCauseOption())
     .addOption(yesOption())
     .action(requestAction('abandon'));

@@ -4,7 +4,11 @@ import { asWarning, type Warning } from '../../../../api/core/warning.js';
 import { findRamenCondition } from '../../../../api/placement/control.js';
 import { PLACEMENT_ANNOTATIONS } from '../../../../api/placement/names.js';
 import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
-import { parsePlacementRequest, type ParsedPlacementRequest } from '../../../../api/placement/requests.js';
+import {
+  formatAbandonWithLoss,
+  parsePlacementRequest,
+  type ParsedPlacementRequest,
+} from '../../../../api/placement/requests.js';
 import { outlineOf } from '../../../../api/placement/steps.js';
 import { readPlacementWaits } from '../../../../api/placement/waits.js';
 import { CliError, usageError } from '../../core/cli-error.js';
@@ -24,10 +28,11 @@ import { watchLoadedDrpc } from './watch.js';
 export async function sendPlacementRequest(
   context: CommandContext,
   args: { verb: 'resolve' | 'abandon'; name: string; text: string },
-  options: { yes?: boolean; watch?: boolean; reason?: string },
+  options: { yes?: boolean; watch?: boolean; reason?: string; acceptLoss?: boolean },
 ): Promise<number> {
-  const { verb, text } = args;
-  const parsed = parsePlacementRequest(args);
+  const { verb } = args;
+  const text = options.acceptLoss === true ? formatAbandonWithLoss(args.text) : args.text;
+  const parsed = parsePlacementRequest({ verb, text });
   if (parsed.verb === 'malformed') throw usageError(parsed.message);
   const loaded = await loadDrpc(context, args.name);
   const { control, hub, key } = loaded;
@@ -75,7 +80,7 @@ export async function sendPlacementRequest(
     // An abandoned cluster matters only to the cleanup, which follows Available.
     return watchLoadedDrpc(context, loaded, {
       until: verb === 'abandon' ? 'Completed' : undefined,
-      endsWhenAbandoned: verb === 'abandon' && text !== 'plan',
+      endsWhenAbandoned: parsed.verb === 'abandon' && parsed.what !== 'plan',
     });
   }
   context.terminal.note(

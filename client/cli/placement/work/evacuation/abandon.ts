@@ -7,6 +7,7 @@ import {
   planEvacuation,
   describeAbandonedCopy,
 } from '../../../../../api/placement/evacuation.js';
+import { formatAbandonWithLoss } from '../../../../../api/placement/requests.js';
 import { placementNameOf } from '../../../../../api/placement/selection.js';
 import type { DRPlacementControl } from '../../../../../api/placement/types.js';
 import { CliError } from '../../../core/cli-error.js';
@@ -22,7 +23,7 @@ import { watchEvacuation } from './watch.js';
 
 export async function abandonCluster(
   context: CommandContext,
-  options: SelectionOptions & { yes?: boolean; reason?: string; watch?: boolean },
+  options: SelectionOptions & { yes?: boolean; reason?: string; watch?: boolean; acceptLoss?: boolean },
 ): Promise<number> {
   const { terminal } = context;
   const { from, reason } = options;
@@ -52,8 +53,9 @@ export async function abandonCluster(
     ...waiting.map((control) => [placementNameOf(control), formatDrpcPhase(control)] as const),
   ];
   if (waiting.length > 0) await confirmAction(terminal, { question, facts, warnings }, options.yes === true);
+  const text = options.acceptLoss === true ? formatAbandonWithLoss(from) : from;
   const taken = await sendToEach(context, { hub, items: waiting.map((control) => ({ control })) }, (loaded) =>
-    requestAbandon(loaded, from, reason),
+    requestAbandon(loaded, text, reason),
   );
   terminal.out(
     waiting.length === 0
@@ -67,11 +69,11 @@ export async function abandonCluster(
 /** @throws CliError unless an Event confirms the request, or the deletion that it was to release has ended */
 async function requestAbandon(
   loaded: LoadedDrpc,
-  cluster: string,
+  text: string,
   reason: string | undefined,
 ): Promise<DRPlacementControl> {
   const awaitResponse = await expectPlacementResponse(loaded);
-  await annotateRequest(loaded, { verb: 'abandon', text: cluster, reason });
+  await annotateRequest(loaded, { verb: 'abandon', text, reason });
   const response = await awaitResponse();
   if (response.kind === 'unknown') throw new CliError('the request was sent, but no Event confirms it yet');
   if (response.kind === 'refused') throw new CliError(`refused: ${response.message}`);
