@@ -67,7 +67,8 @@ export function buildLossAcceptance(
   });
   const { generation = 0 } = control.metadata;
   const keepsSource =
-    awaitsLossAcceptance(control) || findRamenCondition(control, 'Stuck')?.reason === 'SourceStillPrimary';
+    awaitsLossAcceptance(control) ||
+    ['SourceStillPrimary', 'NoClaimsProtected'].includes(findRamenCondition(control, 'Stuck')?.reason ?? '');
   const plan = recordedPlanOf(control);
   const isRunning =
     plan?.done === undefined &&

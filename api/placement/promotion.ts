@@ -2,7 +2,7 @@
 import { isObject } from '../core/json.js';
 import { primaryClusterOf } from './control.js';
 import { isRunningTest, recordedPlanOf } from './recorded-plan.js';
-import { hasLastAppliedAction } from './request-origin.js';
+import { hasLastAppliedAction, MANIFEST_WRITERS } from './request-origin.js';
 import type { DRPlacementControl } from './types.js';
 
 /** Whether a real failover to this cluster would keep a test copy, and discard what the primary wrote since. */
@@ -30,9 +30,18 @@ export function describeAccidentalPromotion(
 ): string | undefined {
   const { action, failoverCluster = '', dryRun } = control.spec;
   const endsDryRun = before.spec.dryRun === true && dryRun !== true && action === 'Failover';
-  if (!endsDryRun || failoverCluster !== before.spec.failoverCluster || !declaresNoAction(control, manager))
-    return undefined;
-  return `spec.dryRun: this edit would keep the test copy on ${failoverCluster}, and discard what ${primaryClusterOf(before)} has written since the test began, although ${manager} declares no spec.action. Remove dryRun from the manifest, or run "drover placement promote"`;
+  if (!endsDryRun || failoverCluster !== before.spec.failoverCluster) return undefined;
+  const effect = `spec.dryRun: this edit would keep the test copy on ${failoverCluster}, and discard what ${primaryClusterOf(before)} has written since the test began`;
+  if (declaresNoAction(control, manager))
+    return `${effect}, although ${manager} declares no spec.action. Remove dryRun from the manifest, or run "drover placement promote"`;
+  // A replace drops the field, which then has no owner from whom the worker could tell that a manifest did it.
+  const isReplaced =
+    dryRun === undefined &&
+    MANIFEST_WRITERS.test(manager) &&
+    !listOwnedFields(before, manager).includes('f:dryRun');
+  return isReplaced
+    ? `${effect}, although ${manager} did not start the test. Run "drover placement revert-test" or "drover placement promote" first`
+    : undefined;
 }
 
 /** The action stays in the spec after a failover, so a manifest with the earlier cluster would start another. */

@@ -6,9 +6,9 @@ import type { DRPlacementControl } from './types.js';
 
 type FieldOwner = NonNullable<DRPlacementControl['metadata']['managedFields']>[number];
 
-const MOVE_FIELDS = ['action', 'failoverCluster', 'preferredCluster'] as const;
+const MOVE_FIELDS = ['action', 'failoverCluster', 'preferredCluster', 'dryRun'] as const;
 /** Clients that write a whole manifest without a server-side apply. */
-const MANIFEST_WRITERS =
+export const MANIFEST_WRITERS =
   /^(kubectl-client-side-apply|kubectl-replace|argocd-controller|helm(-controller)?|kapp)$/;
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 

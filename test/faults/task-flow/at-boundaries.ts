@@ -26,8 +26,6 @@ const MAX_ROUNDS = 3;
 
 /** Injects faults until every boundary whose name matches has been covered. */
 export async function injectFaultsAtBoundaries(only: RegExp): Promise<FaultSessionResult> {
-  // One bootstrap reaches fifty boundaries, and waits for a fault at many of them.
-  process.env.DROVER_TEST_PATIENCE ??= '1800';
   const holds = createHolds(BOUNDARIES.filter((boundary) => only.test(boundary)));
   const program = {
     args: [fileURLToPath(new URL('held-operator.js', import.meta.url))],

@@ -29,6 +29,8 @@ export async function runFaultSession(
   overrides: Partial<ChildCommand>,
   session: (environment: OperatorTestEnvironment) => Promise<FaultSessionResult>,
 ): Promise<FaultSessionResult> {
+  // Faults follow each other without a pause, and one flow meets many of them.
+  process.env.DROVER_TEST_PATIENCE ??= '1800';
   const root = await createTestRoot();
   const operator = await oceanbaseOperator();
   try {

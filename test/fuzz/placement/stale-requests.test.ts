@@ -12,6 +12,7 @@ import {
   runUntilStable,
   sendRequest,
   summarizePlacement,
+  testFailoverSpec,
   type PartialPlacementSpec,
 } from './scenarios.js';
 
@@ -54,6 +55,33 @@ describe('a Git sync [P9.6] [P9.7]', () => {
       await expectMoveTo(driver, 'west');
     },
   );
+
+  it.each([
+    ['a new request', 'west'],
+    ['the end of the test', 'east'],
+  ] as const)('promotes no test by an earlier failover, until %s', async (_, end) => {
+    const driver = await committedAndMovedBack();
+    driver.setSpec(testFailoverSpec('west'));
+    await reconcileFor(driver);
+    applySpec(driver, { ...failoverSpec('west'), dryRun: false });
+    await reconcileFor(driver);
+    const { stuck, running } = driver.placement.state;
+    expect([stuck?.reason, running?.sequence]).toEqual(['SourceRecovered', 'test']);
+    expect(stuck?.explanation).toContain('drover placement promote');
+    if (end === 'west') renewRequest(driver);
+    else driver.setSpec(relocateSpec('east'));
+    await expectMoveTo(driver, end);
+  });
+
+  it.each([false, true])('promotes a test by a first commit, or from a dead source: %s', async (isDead) => {
+    const driver = isDead ? await committedAndMovedBack() : await driverAfter();
+    driver.setSpec(testFailoverSpec('west'));
+    await reconcileFor(driver);
+    driver.world.clusters.east.alive = !isDead;
+    applySpec(driver, { ...failoverSpec('west'), dryRun: false });
+    await reconcileFor(driver);
+    expect(driver.world.plans.at(-1)?.sequence).toBe('promote');
+  });
 
   it('repeats no relocation that was turned around', async () => {
     const driver = await driverAfter();

@@ -105,6 +105,21 @@ describe.each<[string, Partial<PlacementWorld>]>([
     await expectEndOn(driver, 'west');
   });
 
+  it('ends on the target once the loss is accepted, without a label', async () => {
+    const driver = await failOver(change, true);
+    driver.world.clusters.east.alive = true;
+    await reconcileFor(driver);
+    sendRequest(driver, { verb: 'acceptLoss', generation: 2 });
+    await expectEndOn(driver, 'west');
+  });
+
+  it('returns to that copy with an accepted loss, without a label', async () => {
+    const driver = await failOver({ ...change, emergency: 2 });
+    driver.setSpec(failoverSpec('east'));
+    sendRequest(driver, { verb: 'acceptLoss', generation: 3 });
+    await expectEndOn(driver, 'east');
+  });
+
   it('returns to that copy, where labelling is the repair', async () => {
     const driver = await failOver({ ...change, emergency: 2 });
     driver.setSpec(failoverSpec('east'));

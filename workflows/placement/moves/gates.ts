@@ -28,7 +28,12 @@ import {
   keepsUnprotectedClaims,
   leavesWholeCopy,
 } from '../../../api/placement/recorded-copy.js';
-import { assessPeerCopy, describePeerCopy, withoutAge } from '../../../api/placement/peer-copy.js';
+import {
+  assessPeerCopy,
+  describePeerCopy,
+  lacksWholeClaims,
+  withoutAge,
+} from '../../../api/placement/peer-copy.js';
 
 export const GATES = {
   identifiersKnown: {
@@ -152,9 +157,12 @@ export const gateOf = (name: GateName): PlacementCheck => GATES[name];
  */
 function checkTargetHasClaims(context: PlacementCheckContext): PlacementCheckResult {
   const { plan, obs } = context;
-  const { target, copy } = plan.record;
+  const { target, copy, loss, used, generation } = plan.record;
   const old = clusterForRole(plan, 'old');
   if (!obs.hub.decision.retained.includes(old) || isSkipped(context, 'F9')) return OK;
+  // The way back records no loss. In the plans of release 0.4.0, which lack `used`, only a skip ends this wait.
+  const isAccepted = used !== undefined && isLossAccepted(context.state, generation);
+  if (isAccepted || (loss === 'Accepted' && lacksWholeClaims(copy))) return OK;
   const seen =
     copy !== undefined && keepsUnprotectedClaims(plan.record)
       ? describePeerCopy(withoutAge(copy))

@@ -37,6 +37,7 @@ import {
   promotesWithDecision,
 } from './short-path.js';
 import { findUnrestoredClaims, noteProvenRestore } from '../claims.js';
+import { findHeldPromotion } from '../requests/held-request.js';
 import { findHeldRevert } from '../requests/revert-gate.js';
 import { listClaims } from '../volsync.js';
 import { restartsSyncingCopy } from '../../../api/placement/recorded-copy.js';
@@ -321,7 +322,9 @@ async function waitStep(
   { verdict, awaited }: Extract<PlanOperation, { kind: 'wait' }>,
 ): Promise<void> {
   const endOfTest =
-    findHeldRevert(placement, plan) ?? (plan.sequence === 'test' ? placement.heldDeletion : undefined);
+    findHeldRevert(placement, plan) ??
+    findHeldPromotion(placement, plan) ??
+    (plan.sequence === 'test' ? placement.heldDeletion : undefined);
   if (endOfTest !== undefined) return reportAndWait(placement, endOfTest);
   if (verdict.endless === true) delete placement.state.sourceQuery;
   if (mustAskSource(placement, plan)) {

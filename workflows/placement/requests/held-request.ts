@@ -1,10 +1,11 @@
 /** A request that waits for its gate or for the running plan (P9.3, P19.9, P29.2). */
-import type { PlacementContext } from '../context-types.js';
+import type { PlacementContext, PlacementWait } from '../context-types.js';
 import { clusterAnswerOf, isVrgPrimary } from '../facts.js';
-import type { PlacementIntent, PlacementState } from '../state.js';
+import type { PlacementIntent, PlacementState, RunningPlan } from '../state.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { isDeletionInEffect } from './deletion-gate.js';
 import type { PlacementRequestContext, RequestGateResult } from './gate-types.js';
+import { REQUEST_GATES } from '../../../api/placement/steps.js';
 import { PLACEMENT_ANNOTATIONS } from '../../../api/placement/names.js';
 import type { PeerCopy } from '../../../api/placement/peer-copy.js';
 
@@ -47,14 +48,18 @@ function adviseOnCopy(
 }
 
 function adviseOnStaleRequest(
-  { name: { name, namespace } }: PlacementContext,
+  { state, name: { name, namespace } }: PlacementContext,
   action: PlacementIntent['action'],
   { from, to }: { from: string; to: string },
 ): string {
-  const drover = (verb: string, cluster: string): string =>
-    `\`drover placement ${verb} ${name} ${cluster} -n ${namespace}\``;
+  const drover = (verb: string, ...cluster: string[]): string =>
+    `\`drover placement ${[verb, name, ...cluster].join(' ')} -n ${namespace}\``;
+  const [stay, move] =
+    state.running?.sequence === 'test'
+      ? [drover('revert-test'), drover('promote')]
+      : [drover('relocate', from), drover(action.toLowerCase(), to)];
   const loss = action === 'Failover' ? ', which loses the writes since the last sync' : '';
-  return `to stay, run ${drover('relocate', from)}, and correct any manifest; to move, run ${drover(action.toLowerCase(), to)} or set the annotation ${PLACEMENT_ANNOTATIONS.requestedAt} to the current time${loss}. Patching the same spec again is no new request, even if ${from} fails`;
+  return `to stay, run ${stay}, and correct any manifest; to move, run ${move} or set the annotation ${PLACEMENT_ANNOTATIONS.requestedAt} to the current time${loss}. Patching the same spec again is no new request, even if ${from} fails`;
 }
 
 /** Whether a failover to `to` would leave the target of a relocation that does not serve the application now (P9.5). */
@@ -100,4 +105,27 @@ export function noteHeldRequest(
     }),
   };
   return placement.request;
+}
+
+/** A test waits without an end, so its own wait would hide that the spec asks for a promotion (P9.6). */
+export function findHeldPromotion(
+  { request }: PlacementContext,
+  { sequence, record }: RunningPlan,
+): PlacementWait | undefined {
+  if (sequence !== 'test' || request?.reason !== 'SourceRecovered' || request.advice === undefined)
+    return undefined;
+  const { reason, cluster, since, advice, until: seen } = request;
+  const awaited = `you keep or discard the test copy on ${record.target}`;
+  return {
+    reason,
+    cluster,
+    since,
+    advice,
+    seen,
+    awaited,
+    bound: 'gate',
+    step: REQUEST_GATES.failover,
+    plan: record.plan,
+    isFinal: true,
+  };
 }

@@ -66,6 +66,14 @@ export function placementIntentOf(
 
 const named = (cluster: string | undefined): string | undefined => (cluster === '' ? undefined : cluster);
 
+/** A promotion leaves the primary like any other failover, although the test is at its target already. */
+export const promotesTest = ({ running }: PlacementState, { action, to, dryRun }: PlacementIntent): boolean =>
+  running !== undefined &&
+  isTestOf(running) &&
+  action === 'Failover' &&
+  !dryRun &&
+  to === running.record.target;
+
 export const isSameIntent = (a: PlacementIntent | undefined, b: PlacementIntent): boolean =>
   a?.action === b.action && a.to === b.to && a.dryRun === b.dryRun;
 
@@ -110,10 +118,8 @@ export function decidePlacementRequest(context: PlacementRequestContext): Placem
   if (intent === undefined) return { kind: 'handled' };
   if (running !== undefined) {
     // Otherwise a sync could drop or reverse the plan, which passes no gate.
-    const wanted =
-      state.stale?.cause === 'apply'
-        ? checkRequestIsWanted(context, running.record.target, intent)
-        : undefined;
+    const source = promotesTest(state, intent) ? running.record.home : running.record.target;
+    const wanted = state.stale?.cause === 'apply' ? checkRequestIsWanted(context, source, intent) : undefined;
     return wanted?.ok === false
       ? { kind: 'wait', intent, wait: wanted }
       : resolveConflict(context, running, intent);

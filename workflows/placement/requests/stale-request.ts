@@ -11,7 +11,7 @@ import { recordPlacementAnnotations } from '../context.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { clusterAnswerOf } from '../facts.js';
 import type { PlacementIntent, PlacementState } from '../state.js';
-import { placementIntentOf } from './requests.js';
+import { placementIntentOf, promotesTest } from './requests.js';
 import { findLatestRecord, findUsedRequests, isLaterRequestTime } from './used-requests.js';
 
 const keyOf = ({ action, to }: PlacementIntent): string => formatMoveKey(action, to);
@@ -21,7 +21,8 @@ function findPendingMove({ state, effects }: PlacementContext): PlacementIntent 
   const desired = effects.desired();
   const intent = desired.generation > state.handled ? placementIntentOf(desired, state) : undefined;
   const isMove = intent !== undefined && intent.action !== 'Deploy' && !intent.dryRun;
-  return isMove && intent.to !== (state.running?.record.target ?? state.home) ? intent : undefined;
+  const isGoingThere = intent?.to === (state.running?.record.target ?? state.home);
+  return isMove && (!isGoingThere || promotesTest(state, intent)) ? intent : undefined;
 }
 
 async function setStaleRequest(placement: PlacementContext, stale: StaleRequest | undefined): Promise<void> {
@@ -50,10 +51,12 @@ function isRepeatedByApply(
 ): boolean {
   const { appliedFields = [], isActionDeclared, requestedAt } = obs.hub.drpc ?? {};
   const { settled, running, home } = state;
+  const isPromotion = promotesTest(state, intent);
   // The end of a test restores an earlier move on purpose.
-  if (home === undefined || running?.sequence === 'test') return false;
+  if (home === undefined || (running?.sequence === 'test' && !isPromotion)) return false;
   const clusterField = intent.action === 'Failover' ? 'failoverCluster' : 'preferredCluster';
-  if (!appliedFields.includes(settled?.action === intent.action ? clusterField : 'action')) return false;
+  const changedField = isPromotion ? 'dryRun' : settled?.action === intent.action ? clusterField : 'action';
+  if (!appliedFields.includes(changedField)) return false;
   const used = findUsedRequests({ state, obs });
   const isDeclared = appliedFields.includes('action') || isActionDeclared === true;
   const isRepeated = !isDeclared || used.moves.includes(keyOf(intent));
