@@ -2157,7 +2157,7 @@ spec:
                           description: A note for the restore history of the database.
                           type: string
                         replayEnabled:
-                          description: Whether a standby continues to replay the log.
+                          description: "Whether a standby continues to replay the log. Default: true if `until` is `unlimited`."
                           type: boolean
                         replayLogUntil:
                           description: "Where the replay stops. Default: it does not stop."
@@ -3777,7 +3777,7 @@ spec:
                       description: A note for the restore history of the database.
                       type: string
                     replayEnabled:
-                      description: Whether a standby continues to replay the log.
+                      description: "Whether a standby continues to replay the log. Default: true if `until` is `unlimited`."
                       type: boolean
                     replayLogUntil:
                       description: "Where the replay stops. Default: it does not stop."
