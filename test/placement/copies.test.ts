@@ -252,7 +252,7 @@ it('abandons the silent primary of a deletion only with --accept-loss [P12.8]', 
   await env.hub.delete(app.key);
   await app.waitUntilWaitingAt('X1');
   const abandon = (...flags: string[]) => cli(app, 'abandon', 'app', 'east', '--yes', ...flags);
-  expect((await abandon()).code).toBe(1);
+  expect((await abandon()).code).toBe(3);
   await app.waitForEvent('DRPCResolveRefused', 'abandon app east --accept-loss');
   expect((await abandon('--accept-loss')).code).toBe(0);
   await app.waitUntilDeleted();
