@@ -168,7 +168,13 @@ function* leaveCluster(history: PlacementHistory, lost: ModelClusterName): Scrip
   const isMove = ['failover', 'relocate'].includes(sequence);
   if (history.primary !== lost && !(isMove && [home, target].includes(lost))) return;
   // The bulk command may leave tests, withdrawn actions, plans in place and the plans of a deletion to the user.
-  const isPlain = isMove && !world.spec.dryRun && (!running || (!world.deleting && !!world.spec.action));
+  const hasDroppedDeploy =
+    world.deleting && world.plans.at(-1)?.sequence === 'deploy' && world.plans.at(-1)?.done === 'Dropped';
+  const isPlain =
+    isMove &&
+    !hasDroppedDeploy &&
+    !world.spec.dryRun &&
+    (!running || (!world.deleting && !!world.spec.action));
   if (!isPlain) history.request(failoverSpec(peer.name));
   const isRefused = isPlain && history.evacuate(lost) !== undefined;
   // A primary that has no decision, or is being stopped, must go through Secondary, which needs its peer (P4.4c).
@@ -240,6 +246,18 @@ const DELETED_IN_RESUMED_DEPLOY: GeneratedEvent[] = [
   { pick: 993, steps: Infinity, stepsFromRest: 3, effects: 0, losesWorkflow: false },
 ];
 
+/** A relocation is abandoned during a deletion while both clusters are down, and a new epoch adopts it. */
+const ADOPTED_AFTER_ABANDON: GeneratedEvent[] = [
+  { pick: 393, steps: Infinity, stepsFromRest: 4, effects: 0, losesWorkflow: false },
+  { pick: 973, steps: 2, stepsFromRest: 7, effects: 0, losesWorkflow: false },
+  { pick: 211, steps: Infinity, stepsFromRest: 3, effects: 1, losesWorkflow: false },
+  { pick: 101, steps: 4, stepsFromRest: Infinity, effects: 1, losesWorkflow: true },
+  { pick: 269, steps: 1, stepsFromRest: 7, effects: 2, losesWorkflow: false },
+  { pick: 154, steps: 4, stepsFromRest: Infinity, effects: 1, losesWorkflow: false },
+  { pick: 791, steps: 2, stepsFromRest: 5, effects: 0, losesWorkflow: false },
+  { pick: 602, steps: 2, stepsFromRest: Infinity, effects: 2, losesWorkflow: true },
+];
+
 const cluster = fc.constantFrom(...CLUSTERS);
 const sized = (numRuns: number) => ({
   numRuns: Number(cases ?? numRuns),
@@ -282,7 +300,7 @@ it(
           if (lost !== null && !history.hasAbandonedPlan) yield* leaveCluster(history, lost);
         }),
     );
-    await fc.assert(property, sized(500));
+    await fc.assert(property, { ...sized(500), examples: [[ADOPTED_AFTER_ABANDON, null, 'east']] });
   },
 );
 

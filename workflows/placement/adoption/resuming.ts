@@ -1,4 +1,5 @@
 /** Resumes from the state left by an earlier epoch, hub or controller (P13.3). */
+import { holdsStoppedVolumes } from '../upkeep/safe-deletion.js';
 import { outlineOf } from '../../../api/placement/steps.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import type { RecordedPlan } from '../contract.js';
@@ -194,7 +195,10 @@ export async function adoptEndedPlan(
     reportPaused(placement);
     return;
   }
-  await idleOrComplete(placement, home, idlePhaseOf(plan));
+  // A plan in place would wait for the claims that an abandoned relocation has deleted (P12.7).
+  const isLeftStopped = plan.done === 'Abandoned' && holdsStoppedVolumes(state);
+  if (isLeftStopped && effects.isPatched('placement-guards-last-copy')) state.home = home;
+  else await idleOrComplete(placement, home, idlePhaseOf(plan));
 }
 
 const idlePhaseOf = ({ done, before, action, sequence }: RecordedPlan): string => {
