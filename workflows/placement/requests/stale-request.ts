@@ -3,18 +3,15 @@
  * outage or for too long, when its target is abandoned, or when an apply repeats it. A stale request leaves no healthy
  * primary until it has a new request time.
  */
+import { MAX_REQUEST_AGE_MS } from '../../../api/core/request-age.js';
 import { PLACEMENT_ANNOTATIONS } from '../../../api/placement/names.js';
-import {
-  formatMoveKey,
-  MAX_MOVE_REQUEST_AGE_MS,
-  type StaleRequest,
-} from '../../../api/placement/requests.js';
+import { formatMoveKey, type StaleRequest } from '../../../api/placement/requests.js';
 import type { PlacementContext } from '../context-types.js';
 import { recordPlacementAnnotations } from '../context.js';
 import type { PlacementObservation } from '../contract/observation.js';
 import { clusterAnswerOf } from '../facts.js';
 import type { PlacementIntent, PlacementState } from '../state.js';
-import { placementIntentOf } from './requests.js';
+import { placementIntentOf, promotesTest } from './requests.js';
 import { findLatestRecord, findUsedRequests, isLaterRequestTime } from './used-requests.js';
 
 const keyOf = ({ action, to }: PlacementIntent): string => formatMoveKey(action, to);
@@ -24,7 +21,8 @@ function findPendingMove({ state, effects }: PlacementContext): PlacementIntent 
   const desired = effects.desired();
   const intent = desired.generation > state.handled ? placementIntentOf(desired, state) : undefined;
   const isMove = intent !== undefined && intent.action !== 'Deploy' && !intent.dryRun;
-  return isMove && intent.to !== (state.running?.record.target ?? state.home) ? intent : undefined;
+  const isGoingThere = intent?.to === (state.running?.record.target ?? state.home);
+  return isMove && (!isGoingThere || promotesTest(state, intent)) ? intent : undefined;
 }
 
 async function setStaleRequest(placement: PlacementContext, stale: StaleRequest | undefined): Promise<void> {
@@ -53,10 +51,12 @@ function isRepeatedByApply(
 ): boolean {
   const { appliedFields = [], isActionDeclared, requestedAt } = obs.hub.drpc ?? {};
   const { settled, running, home } = state;
+  const isPromotion = promotesTest(state, intent);
   // The end of a test restores an earlier move on purpose.
-  if (home === undefined || running?.sequence === 'test') return false;
+  if (home === undefined || (running?.sequence === 'test' && !isPromotion)) return false;
   const clusterField = intent.action === 'Failover' ? 'failoverCluster' : 'preferredCluster';
-  if (!appliedFields.includes(settled?.action === intent.action ? clusterField : 'action')) return false;
+  const changedField = isPromotion ? 'dryRun' : settled?.action === intent.action ? clusterField : 'action';
+  if (!appliedFields.includes(changedField)) return false;
   const used = findUsedRequests({ state, obs });
   const isDeclared = appliedFields.includes('action') || isActionDeclared === true;
   const isRepeated = !isDeclared || used.moves.includes(keyOf(intent));
@@ -150,7 +150,7 @@ export async function ageWaitingRequest(
   const isStale =
     heldInOutage === intent.generation ||
     (target.kind === 'Unknown' && ['NotAvailable', 'NoManagedCluster'].includes(target.reason)) ||
-    effects.now() - request.since > MAX_MOVE_REQUEST_AGE_MS;
+    effects.now() - request.since > MAX_REQUEST_AGE_MS;
   if (!isStale || !effects.isPatched('placement-holds-stale-request')) return;
   delete state.heldInOutage;
   if (!isOverruled(placement, intent)) await markStale(placement, intent, 'wait');
