@@ -21,10 +21,14 @@ import { startSecondCluster, type SecondCluster } from '../support/second-cluste
 import { servers } from '../support/servers.js';
 import { actionAt, condition, openStack, poll } from '../support/stack.js';
 import { cronJob, readState, workload } from './support.js';
+import type { KubeObject, ObjectKey } from '../../kube/object.js';
+import type { KubeClient } from '../../kube/client.js';
+import type { Inventory } from '../../api/plan/application/inventory.js';
+import type { ActionDriver } from '../support/attempts.js';
 
 const PAUSE = 'autoscaling.keda.sh/paused';
 const POD = { apiVersion: 'v1', kind: 'Pod' };
-const CUSTOM = {
+const CUSTOM: Record<string, [group: string, scale?: object]> = {
   Rollout: ['argoproj.io', { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.HPAReplicas' }],
   ScaledObject: ['keda.sh'],
   ScaledJob: ['keda.sh'],
@@ -64,17 +68,23 @@ afterAll(() => second.close());
 
 type Test = Pick<TestContext, 'onTestFinished'>;
 
+/** The fields that these tests read. */
+type Live = KubeObject & {
+  spec: { replicas?: number };
+  status: { phase?: string; readyReplicas?: number; lastScheduleTime: string };
+};
+
 const listPods = async (namespace: string) =>
-  (await second.kube.list(POD, { namespace })).items.filter(({ status }) => status.phase !== 'Succeeded');
+  (await second.kube.list<Live>(POD, { namespace })).items.filter(({ status }) => status.phase !== 'Succeeded');
 const untilPods = (namespace: string, count: number) =>
   poll(
     () => listPods(namespace),
     (pods) => pods.filter(({ status }) => status.phase === 'Running').length === count,
   );
-const read = (object) => second.kube.get(keyOf(object));
-const merge = (object, patch: object, subresource?: string) =>
+const read = (object: KubeObject) => second.kube.get<Live>(keyOf(object));
+const merge = (object: KubeObject, patch: object, subresource?: string) =>
   second.kube.patch(keyOf(object), patch, { kind: 'merge', subresource });
-const createAll = (objects) =>
+const createAll = (objects: KubeObject[]) =>
   forEachWithLimit(objects, 16, async (one) => void (await second.kube.create(one)));
 const createNamespace = (name: string) =>
   second.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
@@ -90,8 +100,16 @@ const job = (namespace: string, name: string, annotations: object) => ({
   },
 });
 
+interface DriveOptions {
+  inventory?: Inventory;
+  runMode?: 'Planned' | 'Emergency';
+  exclude?: string[];
+  kube?: KubeClient;
+  timeoutMs?: number;
+}
+
 /** Calls the handler directly. The application is no real object, so that no controller writes its status. */
-async function openSite({ onTestFinished }: Test, list: (namespace: string) => object[]) {
+async function openSite({ onTestFinished }: Test, list: (namespace: string) => KubeObject[]) {
   const env = await openActionTestEnvironment(servers.kubeconfig);
   onTestFinished(() => env.close());
   const { namespace } = env;
@@ -103,10 +121,10 @@ async function openSite({ onTestFinished }: Test, list: (namespace: string) => o
     surveySite(kube, { ...scope, ...more }, AbortSignal.timeout(60_000));
   function drive(
     operation: string,
-    { inventory, runMode = 'Planned', exclude, kube = second.kube, timeoutMs = 120_000 } = {},
+    { inventory, runMode = 'Planned', exclude, kube = second.kube, timeoutMs = 120_000 }: DriveOptions = {},
   ) {
     const application = { spec: {}, status: { inventory } };
-    const get = (key, options) =>
+    const get = (key: ObjectKey, options: object) =>
       key.kind === 'DRApplication' ? Promise.resolve(application) : kube.get(key, options);
     return createActionDriver(
       { ...env, run: { ...env.run, runMode } },
@@ -245,7 +263,7 @@ describe.concurrent('Stop and Start', () => {
       metadata: { namespace: site.namespace, name: 'data-db-0' },
     };
     await poll(() => read(claim), Boolean);
-    const isLogin = ({ metadata, status }) => metadata.name.startsWith('login') && status.phase === 'Running';
+    const isLogin = ({ metadata, status }: Live) => metadata.name.startsWith('login') && status.phase === 'Running';
     const pods = await poll(
       async () => (await listPods(site.namespace)).filter(isLogin),
       ({ length }) => length === 2,
@@ -299,7 +317,7 @@ describe.concurrent('Stop and Start', () => {
     const { namespace, drive } = site;
     await untilPods(namespace, 1);
     const inventory = await site.takeInventory();
-    const refuse = (driver, changes?) => workloadsHandler.capture(driver.attempt(changes));
+    const refuse = (driver: ActionDriver, changes = {}) => workloadsHandler.capture(driver.attempt(changes));
     inventory.workloads.push({ ...inventory.workloads[0], name: 'payments' });
     expect(await refuse(drive('Start', { inventory }))).toMatchObject({
       reason: 'NotFound',
@@ -324,7 +342,7 @@ describe.concurrent('Stop and Start', () => {
       kind: 'apply',
       fieldManager: 'kustomize-controller',
     });
-    const listReasons = async (...args) => (await site.survey(...args)).gaps.map(({ reason }) => reason);
+    const listReasons = async (...args: Parameters<typeof site.survey>) => (await site.survey(...args)).gaps.map(({ reason }) => reason);
     expect(await listReasons({ namespaces: [namespace, 'absent'] })).toEqual([
       'Contested',
       'MissingNamespace',
@@ -376,11 +394,11 @@ async function grantDerivedRules({ onTestFinished }: Test, namespace: string) {
     { ...common, kind: 'DRPlan', spec: { serviceAccountName: 'mover', stages } },
   ];
   await writeFile(join(folder, 'plan.yaml'), documents.map((one) => JSON.stringify(one)).join('\n---\n'));
-  const { code, out, err } = await drover('rbac', '-f', folder);
+  const { code, out, err } = await drover('rbac', folder);
   if (code !== 0 || err.includes('assumed')) throw new Error(err);
   await createAll(
     parseAllDocuments(out)
-      .map((one) => one.toJS())
+      .map((one) => one.toJS() as KubeObject | null)
       .filter((one) => one?.kind.includes('Role')),
   );
   return second.kube.as({ user: `system:serviceaccount:${namespace}:mover` });

@@ -1,8 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { planStart, planStop } from './changes.js';
-import { classifySite, describeUnaccountedPods, KEDA_PAUSE, KEDA_PAUSE_AT } from './site.js';
+import { numberOr, specOf, classifySite, describeUnaccountedPods, KEDA_PAUSE, KEDA_PAUSE_AT } from './site.js';
+import type { KubeObject } from '../../../../kube/object.js';
+import type { Inventory } from '../../../../api/plan/application/inventory.js';
+import type { Change } from './changes.js';
+import type { SurveyScope } from './site.js';
 
-const VERSIONS = {
+const VERSIONS: Record<string, string> = {
   Pod: 'v1',
   Job: 'batch/v1',
   CronJob: 'batch/v1',
@@ -29,14 +33,14 @@ const keda = (spec = {}, metadata = PAUSED) =>
 const hpa = (spec: object) =>
   object('HorizontalPodAutoscaler', 'web', { scaleTargetRef: { kind: 'Deployment', name: 'web' }, ...spec });
 
-function siteOf(objects, scope = {}) {
+function siteOf(objects: KubeObject[], scope: Partial<SurveyScope> = {}) {
   const { exclude } = { ...SCOPE, ...scope };
   const workloads = objects
     .filter(
       ({ kind, spec, metadata }) =>
-        'replicas' in spec && !metadata.ownerReferences && !exclude.includes(`${kind}/${metadata.name}`),
+        'replicas' in (spec as object) && !metadata.ownerReferences && !exclude.includes(`${kind}/${metadata.name}`),
     )
-    .map((one) => ({ object: one, replicas: one.spec.replicas }));
+    .map((one) => ({ object: one, replicas: numberOr(specOf(one).replicas, 0) }));
   return classifySite({ objects, workloads, unlisted: [], missingNamespaces: [] }, { ...SCOPE, ...scope });
 }
 
@@ -61,9 +65,9 @@ const inventoryOf = (workload = {}, more = {}) => ({
   entryPoints: [],
   ...more,
 });
-const start = (objects, inventory, isEmergency = false) =>
+const start = (objects: KubeObject[], inventory: Inventory | undefined, isEmergency = false) =>
   planStart(siteOf(objects), SCOPE, { inventory, isEmergency });
-const summarize = (changes) =>
+const summarize = (changes: Change[]) =>
   Object.fromEntries(
     changes.map(({ task: { object: one } }) => [
       `${one.kind}/${one.metadata.name}`,
