@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { Context } from '@temporalio/activity';
 import type { ActivityCancellationDetails } from '@temporalio/common';
 import { startLongTimer } from '../../kube/long-timer.js';
@@ -41,6 +42,8 @@ export function startAttemptMonitor(options: {
   const context = Context.current();
   const limit = context.info.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS;
   const controller = new AbortController();
+  // Each concurrent request listens to it.
+  setMaxListeners(0, controller.signal);
   const abort = (reason: AbortReason): void => {
     if (!controller.signal.aborted)
       controller.abort(options.superseded?.aborted === true ? 'shutdown' : reason);

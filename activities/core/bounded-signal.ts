@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { startLongTimer } from '../../kube/long-timer.js';
 
 /**
@@ -13,6 +14,8 @@ export async function withBoundedSignal<T>(
   work: (bounded: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const controller = new AbortController();
+  // Each concurrent request listens to it.
+  setMaxListeners(0, controller.signal);
   const endTimer = startLongTimer(
     ms,
     () => {

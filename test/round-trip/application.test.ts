@@ -66,7 +66,7 @@ async function prepare(spec: object = { traffic: [] }) {
     [...workflows, ...plans].map((one) => JSON.stringify(one)).join('\n---\n'),
   );
   await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'dr', namespace } });
-  await stack.apply(await succeed('rbac', '-f', dir, '-n', namespace));
+  await stack.apply(await succeed('rbac', dir, '-n', namespace));
   for (const site of ['site-a', 'site-b'])
     await succeed('join', site, '--from-context', site, '-f', dir, '--yes');
   const key = { ...APPLICATION_TYPE, namespace, name: 'shop' };
@@ -185,6 +185,31 @@ describe.concurrent('an application', { timeout: 400_000 }, () => {
     // The plan is still Executed.
     await run('site-b');
     expect(await readStates()).toEqual([{ web: 0 }, { web: 2 }]);
+  });
+
+  it('fails an Emergency run for a missing twin only after the traffic has moved [S18.3] [S18.6]', async ({
+    expect,
+  }) => {
+    const data = [{ name: 'cache', covers: ['Pod/cache'], disposable: true }];
+    const { stack, app, application, key, end, readStates } = await prepare({ data });
+    const spec = { containers: [{ name: 'main', image: 'cache:1' }] };
+    await sites.a.create({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { namespace: app, name: 'cache' },
+      spec,
+    });
+    await sites.a.create(workload('Deployment', app, 'payments', 1));
+    await stack.create(application);
+    await poll(
+      () => stack.kube.get<DRApplication>(key),
+      ({ status }) => status?.inventory?.workloads.length === 2 && status.observedGeneration === 1,
+    );
+    const { status } = await end('site-b', { runMode: 'Emergency' });
+    expect(status).toMatchObject({ phase: 'Failed', reason: 'RecoveryUndone' });
+    expect(status.message).toContain('payments');
+    expect(new Set(status.stageStatuses.map(({ phase }) => phase))).toEqual(new Set(['Succeeded']));
+    expect(await readStates()).toEqual([{ web: 0, payments: 0 }, { web: 2 }]);
   });
 
   it('grants nothing, owns and adopts its plans, and takes them along unless they are in effect [O13.2] [O13.3] [O13.9]', async ({

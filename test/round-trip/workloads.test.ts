@@ -75,7 +75,9 @@ type Live = KubeObject & {
 };
 
 const listPods = async (namespace: string) =>
-  (await second.kube.list<Live>(POD, { namespace })).items.filter(({ status }) => status.phase !== 'Succeeded');
+  (await second.kube.list<Live>(POD, { namespace })).items.filter(
+    ({ status }) => status.phase !== 'Succeeded',
+  );
 const untilPods = (namespace: string, count: number) =>
   poll(
     () => listPods(namespace),
@@ -263,7 +265,8 @@ describe.concurrent('Stop and Start', () => {
       metadata: { namespace: site.namespace, name: 'data-db-0' },
     };
     await poll(() => read(claim), Boolean);
-    const isLogin = ({ metadata, status }: Live) => metadata.name.startsWith('login') && status.phase === 'Running';
+    const isLogin = ({ metadata, status }: Live) =>
+      metadata.name.startsWith('login') && status.phase === 'Running';
     const pods = await poll(
       async () => (await listPods(site.namespace)).filter(isLogin),
       ({ length }) => length === 2,
@@ -342,7 +345,8 @@ describe.concurrent('Stop and Start', () => {
       kind: 'apply',
       fieldManager: 'kustomize-controller',
     });
-    const listReasons = async (...args: Parameters<typeof site.survey>) => (await site.survey(...args)).gaps.map(({ reason }) => reason);
+    const listReasons = async (...args: Parameters<typeof site.survey>) =>
+      (await site.survey(...args)).gaps.map(({ reason }) => reason);
     expect(await listReasons({ namespaces: [namespace, 'absent'] })).toEqual([
       'Contested',
       'MissingNamespace',

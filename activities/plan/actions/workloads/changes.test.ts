@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { planStart, planStop } from './changes.js';
-import { numberOr, specOf, classifySite, describeUnaccountedPods, KEDA_PAUSE, KEDA_PAUSE_AT } from './site.js';
+import {
+  numberOr,
+  specOf,
+  classifySite,
+  describeUnaccountedPods,
+  KEDA_PAUSE,
+  KEDA_PAUSE_AT,
+} from './site.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { Inventory } from '../../../../api/plan/application/inventory.js';
 import type { Change } from './changes.js';
@@ -38,7 +45,9 @@ function siteOf(objects: KubeObject[], scope: Partial<SurveyScope> = {}) {
   const workloads = objects
     .filter(
       ({ kind, spec, metadata }) =>
-        'replicas' in (spec as object) && !metadata.ownerReferences && !exclude.includes(`${kind}/${metadata.name}`),
+        'replicas' in (spec as object) &&
+        !metadata.ownerReferences &&
+        !exclude.includes(`${kind}/${metadata.name}`),
     )
     .map((one) => ({ object: one, replicas: numberOr(specOf(one).replicas, 0) }));
   return classifySite({ objects, workloads, unlisted: [], missingNamespaces: [] }, { ...SCOPE, ...scope });

@@ -1,4 +1,5 @@
 /** Lists the workloads of some namespaces, and what is needed to find the owners of their pods. */
+import { setMaxListeners } from 'node:events';
 import { OBSERVED_TYPES, SCALABLE_TYPES, SWITCHED_TYPES } from '../../../../api/plan/workloads.js';
 import type { ObjectType } from '../../../../api/plan/workloads.js';
 import { keyOf } from '../../../../kube/client.js';
@@ -67,6 +68,7 @@ export async function listInNamespaces(
   namespaces: readonly string[],
   { kube, signal, renewLimit }: SiteReader,
 ): Promise<Pick<Site, 'objects' | 'unlisted'>> {
+  setMaxListeners(0, signal);
   const unlisted: Site['unlisted'] = [];
   const requests = namespaces.flatMap((namespace) => types.map((type) => ({ namespace, type })));
   const lists = await mapWithLimit(requests, CONCURRENT_REQUESTS, async ({ namespace, type }) => {
