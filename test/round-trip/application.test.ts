@@ -203,7 +203,8 @@ describe.concurrent('an application', { timeout: 400_000 }, () => {
     await stack.create(application);
     await poll(
       () => stack.kube.get<DRApplication>(key),
-      ({ status }) => status?.inventory?.workloads.length === 2 && status.observedGeneration === 1,
+      ({ status }: DRApplication) =>
+        status?.inventory?.workloads.length === 2 && status.observedGeneration === 1,
     );
     const { status } = await end('site-b', { runMode: 'Emergency' });
     expect(status).toMatchObject({ phase: 'Failed', reason: 'RecoveryUndone' });

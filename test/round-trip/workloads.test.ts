@@ -279,7 +279,7 @@ describe.concurrent('Stop and Start', () => {
       );
     await poll(
       () => read(site.objects[1]),
-      ({ status }) => status.readyReplicas === undefined,
+      ({ status }: Live) => status.readyReplicas === undefined,
     );
     expect(await captureAndRun(site.drive('Stop'))).toMatchObject({
       kind: 'succeeded',
