@@ -22,7 +22,9 @@ export function mergeApplicationStatus(
 ): DRApplicationStatus | undefined {
   const hasLaterMove = timeOf(archived.move?.startTime) > timeOf(current.move?.startTime);
   // The first inventory of a new copy may have recorded the disaster.
-  const isEstablished = now - timeOf(metadata.creationTimestamp) >= HOLD_MS;
+  const isEstablished =
+    now - timeOf(metadata.creationTimestamp) >= HOLD_MS ||
+    timeOf(current.move?.startTime) > timeOf(archived.move?.startTime);
   const hasOwnInventory =
     isEstablished && timeOf(current.inventory?.takenAt) >= timeOf(archived.inventory?.takenAt);
   const merged = {
@@ -39,7 +41,8 @@ export async function restoreApplicationStatus(kube: KubeClient, archived: KubeO
   const key = keyOf(archived);
   for (;;) {
     const current = await kube.get<DRApplication>(key);
-    if (current === undefined) return;
+    // The original knows more than its archive.
+    if (current === undefined || current.metadata.uid === archived.metadata.uid) return;
     const status = mergeApplicationStatus(
       current,
       (archived as unknown as DRApplication).status ?? {},

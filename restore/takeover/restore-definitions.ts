@@ -80,11 +80,6 @@ export async function restoreDefinitions(
       }),
     );
   }
-  await restorer.each(
-    'the state of applications',
-    survey.definitions.filter(({ kind }) => kind === DEFINITION_KINDS.drapplications),
-    (one) => restoreApplicationStatus(restorer.kube, one),
-  );
 }
 
 /**
@@ -158,3 +153,11 @@ export async function restorePlanStates(
     },
   );
 }
+
+/** Call it after {@link restorePlanStates}, because a move that no plan's history has counts as withdrawn. */
+export const restoreApplicationStates = (restorer: Restorer, { definitions }: Survey): Promise<void> =>
+  restorer.each(
+    'the state of applications',
+    definitions.filter(({ kind }) => kind === DEFINITION_KINDS.drapplications),
+    (one) => restoreApplicationStatus(restorer.kube, one),
+  );

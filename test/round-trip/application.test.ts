@@ -66,7 +66,7 @@ async function prepare(spec: object = { traffic: [] }) {
     [...workflows, ...plans].map((one) => JSON.stringify(one)).join('\n---\n'),
   );
   await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'dr', namespace } });
-  await stack.apply(await succeed('rbac', '-f', dir, '-n', namespace));
+  await stack.apply(await succeed('rbac', dir, '-n', namespace));
   for (const site of ['site-a', 'site-b'])
     await succeed('join', site, '--from-context', site, '-f', dir, '--yes');
   const key = { ...APPLICATION_TYPE, namespace, name: 'shop' };
@@ -219,7 +219,10 @@ describe.concurrent('an application', { timeout: 400_000 }, () => {
     await stack.simplePlan('shop-to-site-b', actions, { plan: { serviceAccountName: 'dr' } });
     await stack.create(application);
     await awaitReason('NameTaken');
-    const generated = { reversedBy: ['shop-to-site-a'], readiness: { protects: { namespace: app } } };
+    const generated = {
+      reversedBy: ['shop-to-site-a'],
+      readiness: { protects: { namespace: app, to: { kubeconfigSecretRef: { name: 'site-b' } } } },
+    };
     await kube.delete(key);
     const { uid } = (await kube.patch(plan('shop-to-site-b'), { spec: generated }, MERGE)).metadata;
     await poll(

@@ -37,7 +37,10 @@ export function createApplicationController(
     const fault = isDeleted ? undefined : (checkSpec(found) ?? (await writeDefinitions(deps, found)));
     const moved = isDeleted ? undefined : await followMoves(deps, found);
     const application = moved && (await writeVerdict(deps, found, fault));
-    if (application === undefined || fault !== undefined) return void surveys.forget(keyOf(found));
+    if (application === undefined || fault !== undefined) {
+      surveys.forget(keyOf(found));
+      return undefined;
+    }
     // The limit lets a result become Stale.
     return Math.min(await surveys.advance(application), SURVEY_INTERVAL_MS);
   }

@@ -5,11 +5,11 @@
  * |---|---|---|
  * | snapshots | unreferenced snapshots, which are deleted after an hour | they are kept or recreated |
  * | cluster-scoped kinds, workflows, plans | plans without history | the history is added |
- * | applications | applications without their inventory and active site | both are added |
  * | executions, without status | copies that never start; a bridge finishes them as `RestoredCopy` | the status is added |
  * | execution statuses | some copies as in the previous step | the status is added |
  * | prior state | reverts of some copies report missing prior state | missing Secrets are created |
  * | plan history | plans that can be executed again too early | the history is added |
+ * | state of applications | applications without their inventory and active site | both are added |
  */
 import { errorMessage } from '../../../../api/core/errors.js';
 import { ANNOTATIONS, FIELD_MANAGER } from '../../../../api/core/group.js';
@@ -89,15 +89,15 @@ export async function restoreObjects(deps: RestoreDeps): Promise<RestoreCounts[]
       ),
     );
   }
-  for await (const application of archive.objects(APPLICATION_KIND_NAME.plural))
-    await restoreApplicationStatus(deps.kube, application).catch((error: unknown) => {
-      throw restoreStoppedError(application, error);
-    });
   const copies: RestoredCopies = { uids: new Map(), withoutStatus: new Set() };
   done.push(await restoreExecutions(deps, copies));
   await restoreStatuses(deps, copies);
   done.push(await restorePriorState(deps, copies));
   await restorePlanStatuses(deps, copies);
+  for await (const application of archive.objects(APPLICATION_KIND_NAME.plural))
+    await restoreApplicationStatus(deps.kube, application).catch((error: unknown) => {
+      throw restoreStoppedError(application, error);
+    });
   return done.filter(({ made, kept, left }) => made + kept + left > 0);
 }
 

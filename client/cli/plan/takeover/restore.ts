@@ -27,6 +27,7 @@ import { hasNoHistory, stripServerFields } from '../../../../restore/restorable.
 import {
   listObjects,
   listTriggersToSuspend,
+  restoreApplicationStates,
   restoreDefinitions,
   restorePlanStates,
   resetTriggers,
@@ -97,6 +98,7 @@ export async function restoreJournal(
     });
   await restoreRuns(restorer, survey, survey.first, site.restored ?? []);
   await restorePlanStates(restorer, survey, { hasRunHere: isActive ? hasRunHere : () => false, now });
+  await restoreApplicationStates(restorer, survey);
   if (!isActive) {
     assertNothingLeftOut(session, listProblems(restorer, survey), 'no site is active now');
     await keysLoadable;
