@@ -348,3 +348,48 @@ it(
     ]);
   },
 );
+
+it(
+  'moves the applications of a site with one command, and one of them back [O12.17]',
+  { timeout: 400_000 },
+  async () => {
+    const labels = { group: unique('group') };
+    const both = await Promise.all([prepare({}), prepare({})]);
+    for (const { stack, application } of both)
+      await stack.create({ ...application, metadata: { ...application.metadata, labels } });
+    await Promise.all(both.map(({ awaitReason }) => awaitReason('ChecksPassed')));
+    const group = ['--from', 'site-a', '-A', '-l', `group=${labels.group}`];
+    const awaitApprovals = () =>
+      poll(
+        () => sites.cli('approve', ...group),
+        ({ err }) => err.split('Switch the traffic').length === 3,
+      );
+    expect(await succeed('failover', ...group, '--dry-run')).toMatch(/start Planned[^]*start Planned/);
+    await succeed('failover', ...group, '--yes');
+    await awaitApprovals();
+    await succeed('cancel', ...group, '--yes');
+    expect((await sites.cli('watch', ...group)).code).toBe(2);
+
+    expect((await sites.cli('failover', ...group, '--yes')).err).toMatch(
+      /continue shop-to-site-b[^]*created 2/,
+    );
+    await awaitApprovals();
+    await succeed('approve', ...group, '--yes');
+    expect(await succeed('watch', ...group)).toContain('2 moved');
+    for (const { readStates } of both) expect(await readStates()).toEqual([{ web: 0 }, { web: 2 }]);
+    expect((await sites.cli('failover', ...group, '--yes')).err).toContain('created 0 executions');
+
+    const [{ stack, readStates }] = both;
+    const here = ['--yes', '-n', stack.namespace];
+    expect((await sites.cli('drill', 'shop-to-site-a', ...here)).err).toContain('--dry-run');
+    await succeed('failover', 'shop', '--to', 'site-a', '--name', 'back', ...here);
+    const back = await stack.kube.get({
+      apiVersion: API_VERSION,
+      kind: 'DRPlanExecution',
+      namespace: stack.namespace,
+      name: 'back',
+    });
+    expect((await approveToEnd(stack, back)).status.phase).toBe('Succeeded');
+    expect(await readStates()).toEqual([{ web: 2 }, { web: 0 }]);
+  },
+);

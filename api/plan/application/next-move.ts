@@ -78,7 +78,8 @@ export function decideNextMove(move: Move, { runMode, preempt, reason }: MoveReq
   // A continuation is not checked again, so an attempt that changed nothing is started afresh.
   if (run !== undefined && !hasRecovered(run) && (isUnseen || application.status?.move?.unfinished === true))
     return checkContinuable(run) === undefined ? buildContinuation(run) : start;
-  if (isUnseen) return { kind: 'there', message: `execution "${run.metadata.name}" has just moved it to ${to}` };
+  if (isUnseen)
+    return { kind: 'there', message: `execution "${run.metadata.name}" has just moved it to ${to}` };
   const refusal = checkMove(application, to);
   return refusal === undefined ? start : { kind: 'there', message: refusal.message };
 }

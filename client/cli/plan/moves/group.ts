@@ -40,11 +40,11 @@ export async function selectMoves(context: CommandContext, options: GroupOptions
   const { from, allNamespaces = false, selector } = options;
   const cluster = await context.openCluster();
   const namespace = allNamespaces ? undefined : cluster.namespace;
-  const all = await collectListPages<DRApplication, DRApplication>(
-    cluster.kube,
-    APPLICATION_TYPE,
-    { namespace, labelSelector: selector, keep: (page) => page },
-  );
+  const all = await collectListPages<DRApplication, DRApplication>(cluster.kube, APPLICATION_TYPE, {
+    namespace,
+    labelSelector: selector,
+    keep: (page) => page,
+  });
   const moves = all
     .filter(({ spec }) => spec.sites.includes(from))
     .toSorted((a, b) => (b.spec.priority ?? 0) - (a.spec.priority ?? 0))

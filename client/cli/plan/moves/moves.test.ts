@@ -38,7 +38,9 @@ const inStage = (name: string, action: object) => ({
     {
       name,
       phase: 'Running',
-      workflowExecutions: [{ workflowRef: { name }, actionStatuses: [{ name, phase: 'Running', ...action }] }],
+      workflowExecutions: [
+        { workflowRef: { name }, actionStatuses: [{ name, phase: 'Running', ...action }] },
+      ],
     },
   ],
 });
