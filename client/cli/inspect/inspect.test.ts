@@ -25,6 +25,7 @@ const SPECS: Record<string, object> = {
   DRWorkflow: { actions: [] },
   DRPlanExecution: { planRef: 'web', operationType: 'Execute' },
   DRReport: { phase: 'Succeeded' },
+  DRApplication: { namespaces: ['shop'], sites: ['east', 'west'] },
   TerraformRun: { workspaceRef: { name: 'network' } },
   Workspace: { source: { inline: {} } },
   DRPlacementControl: { drPolicyRef: { name: 'pair' }, placementRef: { name: 'web' } },
