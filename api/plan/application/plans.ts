@@ -120,7 +120,7 @@ function listSteps(application: string, spec: DRApplicationSpec): Record<string,
     type: 'Workloads',
     target: targetOf('from'),
     emergency: { timeout: '10s', retryLimit: 0, tolerateFailure: true },
-    workloads: { operation: 'Stop', ...scope, application },
+    workloads: { operation: 'Stop', ...scope },
   };
   const start: Action = {
     name: 'start-workloads',

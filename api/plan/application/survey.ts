@@ -26,7 +26,7 @@ export interface SurveyResult {
   isStandby?: boolean;
 }
 
-/** With one of these gaps, a survey does not show all that a site has. */
+/** With one of these gaps, a survey does not show all that a site has. They are listed first, in this order. */
 export const INCOMPLETE_REASONS: readonly string[] = ['SiteUnreachable', 'NotListable', 'MissingNamespace'];
 const MAX_MESSAGE_CHARACTERS = 1000;
 
@@ -178,11 +178,10 @@ function listTwinGaps(
 
 /** The last gap stands for the rest, so that accepting the listed ones never passes those that are not. */
 function limitGaps(gaps: readonly SiteGap[]): SiteGap[] {
+  const rankOf = ({ reason }: SiteGap): number => [...INCOMPLETE_REASONS, reason].indexOf(reason);
   const sorted = gaps
     .map((gap) => ({ ...gap, message: truncateWithEllipsis(gap.message, MAX_MESSAGE_CHARACTERS) }))
-    .sort(
-      (a, b) => Number(INCOMPLETE_REASONS.includes(b.reason)) - Number(INCOMPLETE_REASONS.includes(a.reason)),
-    );
+    .sort((a, b) => rankOf(a) - rankOf(b));
   if (sorted.length <= MAX_GAPS) return sorted;
   const message = `${countOf(sorted.length - MAX_GAPS + 1, 'further gap')} cannot be listed until these are fixed`;
   return [...sorted.slice(0, MAX_GAPS - 1), { reason: 'HasGaps', subject: 'further-gaps', message }];

@@ -6,6 +6,7 @@ import { listActionStatuses } from '../../../../api/plan/status-actions.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { CRON_JOB } from '../../../../api/plan/workloads.js';
 import { keyOf } from '../../../../kube/client.js';
+import { ignoring, isForbidden, isKindNotFound } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { sleepUnlessAborted } from '../../../../runtime/poll.js';
@@ -164,12 +165,15 @@ async function createScheduleWriter(
   };
 }
 
-/** When a Planned run has stopped the old site. The new one makes up for a schedule since then. */
-async function findStopTime({ attempt: { task, management, signal } }: Session): Promise<number | undefined> {
+/** When a Planned run has stopped the old site. The new one makes up for a schedule since then, if it may read its run. */
+async function findStopTime({ attempt }: Session): Promise<number | undefined> {
+  const { task, kube, planKube = kube, signal } = attempt;
   const { namespace, name, runMode } = task.run;
   if (runMode !== 'Planned' || task.direction !== 'forward') return undefined;
   const key = { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name };
-  const run = await management.get<DRPlanExecution>(key, { signal });
+  const run = await planKube
+    .get<DRPlanExecution>(key, { signal })
+    .catch(ignoring(isForbidden, isKindNotFound));
   const times = listActionStatuses(run?.status?.stageStatuses ?? [])
     .filter(({ type, phase }) => type === 'Workloads' && phase === 'Succeeded')
     .map(({ completionTime }) => Date.parse(completionTime ?? '') || 0);

@@ -1,4 +1,5 @@
 /** A Workloads action finds its objects when it runs, so it needs their kinds within its namespaces. */
+import { API_VERSION } from '../../../../api/core/group.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { Action } from '../../../../api/plan/types.js';
 import {
@@ -49,4 +50,8 @@ export function listWorkloadsNeeds({ workloads }: Action, { scope }: NeedContext
 export const listApplicationNeeds = ({ workloads }: Action, { scope, namespace }: NeedContext): Need[] =>
   workloads?.application === undefined
     ? []
-    : [{ verbs: ['get'], on: applicationKeyOf(namespace, renderString(workloads.application, scope)) }];
+    : [
+        { verbs: ['get'], on: applicationKeyOf(namespace, renderString(workloads.application, scope)) },
+        // Start reads from its own execution when the old site was stopped.
+        optionalNeed(['get'], { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace }),
+      ];
