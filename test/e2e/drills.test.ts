@@ -72,6 +72,15 @@ const planKey = (name: string) => ({
 });
 
 describe('a fenced drill', () => {
+  it('tells an approver that it is a drill [O4.2]', async () => {
+    const approval = { message: 'Switch the traffic.', approvers: { users: ['manager'] } };
+    const run = await startDrill(await createPlan([{ name: 'ask', type: 'Approval', approval }]));
+    await stack.until(run, ({ status }) => status?.waitingFor === 'Approval');
+    expect((await cli('approve', run.metadata.name)).err).toMatch(/This is a drill.*Switch the traffic/);
+    await cli('cancel', run.metadata.name, '--yes');
+    await stack.ended(run);
+  });
+
   it('runs in its fence, holds, cleans up and leaves the plan as it was [O4.1] [O4.2] [O4.4] [O4.7] [O4.8]', async () => {
     const notify = {
       name: 'tell',
