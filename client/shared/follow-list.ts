@@ -28,7 +28,9 @@ export interface ListFilter {
  *
  * @throws KubeError for errors that a retry cannot fix, such as 403
  */
-export async function* followList<T extends { metadata: Pick<KubeObject['metadata'], 'uid' | 'resourceVersion'> }>(
+export async function* followList<
+  T extends { metadata: Pick<KubeObject['metadata'], 'uid' | 'resourceVersion'> },
+>(
   kube: KubeClient,
   type: { apiVersion: string; kind: string },
   filter: ListFilter,
