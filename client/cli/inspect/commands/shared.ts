@@ -4,7 +4,7 @@ import { addExamples, outputOption, type CommandRunner } from '../../core/comman
 import { INSPECT_FORMATS } from '../../core/output-format.js';
 import { addWatchOptions, timeoutOption } from '../../core/watch-options.js';
 import { untilOption } from '../../placement/commands/shared.js';
-import { FROM_OPTION, readGroup } from '../../plan/commands/move-group.js';
+import { FROM_OPTION, readGroup } from '../../plan/commands/shared.js';
 import { addServerOptions } from '../../terraform/commands/shared.js';
 import type { InspectFlags, InspectRequest, InspectVerb, ScopeName } from '../request.js';
 
@@ -124,7 +124,7 @@ export function addInspectCommands(parent: Command, perform: CommandRunner, scop
         const request: InspectRequest = { scope, verb, target, name, flags };
         return perform(self, async (context) => {
           const isGroup = takesGroup && (target === undefined || self.getOptionValue('from') !== undefined);
-          const group = isGroup ? readGroup(self, ['output', 'until']) : undefined;
+          const group = isGroup ? await readGroup(self, ['output', 'until']) : undefined;
           return group === undefined
             ? (await import('../work/inspect.js')).inspect(context, request)
             : (await import('../../plan/moves/watch-moves.js')).watchGroup(context, group);

@@ -6,7 +6,7 @@ import {
   collectRepeatedOption,
 } from '../../core/commands/shared.js';
 import type { AnswerOptions } from '../answer-subject.js';
-import { addGroupOptions, readGroup } from './move-group.js';
+import { addGroupOptions, readGroup } from './shared.js';
 
 const ANSWERS = {
   approve: {
@@ -40,7 +40,7 @@ export function addApprovalCommands(program: Command, perform: CommandRunner): v
       .addOption(yesOption())
       .action((execution: string, options: AnswerOptions, self: Command) =>
         perform(self, async (context) => {
-          const group = readGroup(self);
+          const group = await readGroup(self);
           return group === undefined
             ? (await import('../work/answer.js')).submitApprovalAnswer(context, answer, execution, options)
             : (await import('../moves/steer-moves.js')).answerGroup(context, answer, group, options);

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { CancelOptions } from '../work/cancel.js';
-import { addGroupOptions, readGroup } from './move-group.js';
+import { addGroupOptions, readGroup } from './shared.js';
 
 export function addCancel(program: Command, perform: CommandRunner): void {
   const command = program
@@ -29,7 +29,7 @@ export function addCancel(program: Command, perform: CommandRunner): void {
     .addOption(outputOption())
     .action((execution: string, options: CancelOptions, self: Command) =>
       perform(self, async (context) => {
-        const group = readGroup(self, ['force', 'terminate', 'temporalLost', 'output']);
+        const group = await readGroup(self, ['force', 'terminate', 'temporalLost', 'output']);
         return group === undefined
           ? (await import('../work/cancel.js')).runCancelCommand(context, execution, options)
           : (await import('../moves/steer-moves.js')).cancelGroup(context, group, options);

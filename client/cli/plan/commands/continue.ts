@@ -1,8 +1,7 @@
 import { Option, type Command } from 'commander';
 import { addExamples, collectRepeatedOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { ContinueOptions } from '../work/continue.js';
-import { addGroupOptions, readGroup } from './move-group.js';
-import { addNewExecutionOptions } from './shared.js';
+import { addGroupOptions, addNewExecutionOptions, readGroup } from './shared.js';
 
 export function addContinue(program: Command, perform: CommandRunner): void {
   const command = program
@@ -45,7 +44,7 @@ export function addContinue(program: Command, perform: CommandRunner): void {
     )
     .action((execution: string, options: ContinueOptions, self: Command) =>
       perform(self, async (context) => {
-        const group = readGroup(self, ['param', 'preempt', 'accept', 'name', 'output']);
+        const group = await readGroup(self, ['param', 'preempt', 'accept', 'name', 'output']);
         return group === undefined
           ? (await import('../work/continue.js')).runContinueCommand(context, execution, options)
           : (await import('../moves/steer-moves.js')).continueGroup(context, group, options);

@@ -1,8 +1,7 @@
 import { type Command, Option } from 'commander';
 import { addExamples, type CommandRunner } from '../../core/commands/shared.js';
 import type { FailoverOptions } from '../moves/failover.js';
-import { addGroupOptions, readGroup } from './move-group.js';
-import { addNewExecutionOptions } from './shared.js';
+import { addGroupOptions, addNewExecutionOptions, readGroup } from './shared.js';
 
 export function addFailover(program: Command, perform: CommandRunner): void {
   const command = program
@@ -25,7 +24,7 @@ export function addFailover(program: Command, perform: CommandRunner): void {
     .option('--dry-run', 'change nothing: preview one move, or list what would move with --from')
     .action((name: string, options: FailoverOptions, self: Command) =>
       perform(self, async (context) => {
-        const group = readGroup(self, ['to', 'accept', 'name', 'output']);
+        const group = await readGroup(self, ['to', 'accept', 'name', 'output']);
         const work = await import('../moves/failover.js');
         return group === undefined
           ? work.moveApplication(context, name, options)

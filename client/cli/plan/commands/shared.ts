@@ -27,3 +27,24 @@ export const readSecretsOption = (): Option =>
     '--read-secrets',
     'let readiness list the Secrets of the protected namespace, which allows reading them',
   );
+
+/** The flags with which a command takes the moves of all applications that leave a site (O12.17). */
+export interface GroupOptions {
+  from: string;
+  allNamespaces?: boolean | undefined;
+  selector?: string | undefined;
+}
+
+export const FROM_OPTION = [
+  '--from <site>',
+  'instead of the argument: the move of every application whose source is this site',
+] as const;
+
+export const addGroupOptions = (command: Command): Command =>
+  command
+    .option(...FROM_OPTION)
+    .option('-A, --all-namespaces', 'with --from, select applications from all namespaces')
+    .option('-l, --selector <labels>', 'with --from, select applications by label, such as team=shop');
+
+export const readGroup = async (command: Command, single?: readonly string[]): Promise<GroupOptions | undefined> =>
+  (await import('../moves/group-flags.js')).parseGroupFlags(command, single);

@@ -51,7 +51,7 @@ const asking = (stage: string) => ({
   }),
   waitingFor: 'Approval',
 });
-const specs = () => cluster.writes.map(({ spec }) => spec);
+const specs = () => cluster.writes.map(({ spec }) => spec as Record<string, string>);
 
 describe('failover --from [O12.17]', () => {
   it('starts what is missing by priority, continues what has failed, and leaves the rest', async () => {

@@ -1,30 +1,13 @@
-/** The flags with which a command takes the moves of all applications that leave a site (O12.17). */
 import type { Command } from 'commander';
 import { usageError } from '../../core/cli-error.js';
-
-export interface GroupOptions {
-  from: string;
-  allNamespaces?: boolean | undefined;
-  selector?: string | undefined;
-}
-
-export const FROM_OPTION = [
-  '--from <site>',
-  'instead of the argument: the move of every application whose source is this site',
-] as const;
-
-export const addGroupOptions = (command: Command): Command =>
-  command
-    .option(...FROM_OPTION)
-    .option('-A, --all-namespaces', 'with --from, select applications from all namespaces')
-    .option('-l, --selector <labels>', 'with --from, select applications by label, such as team=shop');
+import type { GroupOptions } from '../commands/shared.js';
 
 /**
  * @param single the flags that apply only to one execution, by their names in the options
  * @returns undefined if the command names one object
  * @throws CliError if it uses neither way, or mixes them
  */
-export function readGroup(command: Command, single: readonly string[] = []): GroupOptions | undefined {
+export function parseGroupFlags(command: Command, single: readonly string[] = []): GroupOptions | undefined {
   const { from, allNamespaces, selector } = command.opts<Partial<GroupOptions>>();
   const argument = command.registeredArguments[0]?.name() ?? '';
   if (from === undefined) {
