@@ -245,7 +245,10 @@ describe.concurrent('an application', { timeout: 400_000 }, () => {
     await stack.simplePlan('shop-to-site-b', actions, { plan: { serviceAccountName: 'dr' } });
     await stack.create(application);
     await awaitReason('NameTaken');
-    const generated = { reversedBy: ['shop-to-site-a'], readiness: { protects: { namespace: app } } };
+    const generated = {
+      reversedBy: ['shop-to-site-a'],
+      readiness: { protects: { namespace: app, to: { kubeconfigSecretRef: { name: 'site-b' } } } },
+    };
     await kube.delete(key);
     const { uid } = (await kube.patch(plan('shop-to-site-b'), { spec: generated }, MERGE)).metadata;
     await poll(
