@@ -46,5 +46,8 @@ export const addGroupOptions = (command: Command): Command =>
     .option('-A, --all-namespaces', 'with --from, select applications from all namespaces')
     .option('-l, --selector <labels>', 'with --from, select applications by label, such as team=shop');
 
-export const readGroup = async (command: Command, single?: readonly string[]): Promise<GroupOptions | undefined> =>
+export const readGroup = async (
+  command: Command,
+  single?: readonly string[],
+): Promise<GroupOptions | undefined> =>
   (await import('../moves/group-flags.js')).parseGroupFlags(command, single);
