@@ -120,7 +120,6 @@ const moveSchema = z
     unfinished: z.boolean().optional().describe('Whether it, or a move before it, has stopped halfway.'),
   })
   .describe("The newest execution of the application's plans.");
-export type MoveStatus = z.infer<typeof moveSchema>;
 
 const heldSchema = z
   .object({
