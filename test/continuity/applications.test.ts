@@ -42,7 +42,7 @@ it('a takeover restores an application with its plans, its active site and its i
   await destroyEnvironment(a.dataDir);
 
   await takeOver(b);
-  const { metadata, status } = await poll(
+  const { metadata, status }: { metadata: { uid?: string }; status?: object } = await poll(
     () => b.kube.get<DRApplication>(key),
     (now) => now.status?.surveyedAt,
   );

@@ -282,7 +282,7 @@ describe.concurrent('an application', { timeout: 400_000 }, () => {
     await poll(async () => (await kube.get(plan('twin-to-site-b'))) === undefined);
 
     await run('site-b');
-    const { status } = await awaitReason('ChecksPassed');
+    const { status }: { status?: { inventory?: object } } = await awaitReason('ChecksPassed');
     const file = join(sites.folder, `${app}.backup`);
     await succeed('backup', file, '--without-secrets');
     await kube.delete(key);
