@@ -7,6 +7,7 @@ import { createPlanMetrics } from '../../crd-bridge/plan/metrics/plan-metrics.js
 import { createObjectiveMetrics } from '../../crd-bridge/plan/objectives/metrics.js';
 import { createCatchUpMetrics } from '../../crd-bridge/plan/catch-up/condition.js';
 import { createEffectsMetrics } from '../../crd-bridge/plan/read-back/metrics.js';
+import { watchApplicationReadiness } from '../../crd-bridge/plan/application/controller.js';
 import { createReadinessMetrics } from '../../crd-bridge/plan/readiness/metrics.js';
 import { createComponentMetrics } from '../../runtime/metrics/program-metrics.js';
 import type { CoreComponentName } from '../../runtime/metrics/program-metrics.js';
@@ -57,6 +58,7 @@ export function collectMetrics(): MetricTable {
   createPlanMetrics(bridge);
   createJournalMetrics(bridge);
   createReadinessMetrics(bridge, () => []);
+  watchApplicationReadiness(bridge, () => []);
   createEffectsMetrics(bridge, () => []);
   createCatchUpMetrics(bridge, () => []);
   createObjectiveMetrics(bridge, () => []);

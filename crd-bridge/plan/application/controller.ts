@@ -30,7 +30,7 @@ export function createApplicationController(
   const { applications } = deps.caches;
   let enqueue: (key: string) => void = () => undefined;
   const surveys = createSurveys(deps, (key) => enqueue(key));
-  watchReadiness(services.metrics.registry, () => applications.list());
+  watchApplicationReadiness(services.metrics.registry, () => applications.list());
 
   async function reconcile(found: DRApplication): Promise<number | undefined> {
     const isDeleted = found.metadata.deletionTimestamp !== undefined;
@@ -139,7 +139,7 @@ function createWatches({
 }
 
 /** No label names an application (S5.54). */
-function watchReadiness(registry: Registry, list: () => readonly DRApplication[]): void {
+export function watchApplicationReadiness(registry: Registry, list: () => readonly DRApplication[]): void {
   createCallbackGauge(registry, {
     name: 'drover_bridge_applications_by_readiness',
     help: 'Applications by status and reason of the Ready condition. Each replica reports the total.',
