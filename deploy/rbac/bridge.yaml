@@ -21,8 +21,7 @@ rules:
     resources: [drworkflows, drplans, drplanexecutions, drtriggers, drapplications]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources:
-      [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status, drapplications/status]
+    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status, drapplications/status]
     verbs: [patch]
   # Writes the plans and workflows of DRApplications.
   - apiGroups: [dr.bkbcs.tencent.com]
