@@ -37,7 +37,7 @@ const VERBS: Record<string, RegExp> = {
 /** The declaration without its short form, and the pattern of its help. `<*>` stands for any value. */
 const FLAGS: Record<string, RegExp> = {
   '--accept <reason:subject>': /^accept one risk/,
-  '--accept-loss': /without the claims/,
+  '--accept-loss': /^continue .*(without the claims|the last copy)/,
   '--account <[namespace/]name>': /ServiceAccount to authenticate as/,
   '--action <name>': /\baction\b.*position|position of the action/,
   '--all-namespaces': /all namespaces/,

@@ -55,9 +55,9 @@ function decideApproval({ name, approval }: Action, scope: RenderScope, isDrill:
   return {
     kind: approval.inputs === undefined ? 'approval' : 'approvalWithInputs',
     inputs: approval.inputs,
-    message:
-      (isDrill ? DRILL_NOTICE : '') +
-      hideSecretText(renderString(approval.message, withoutSecretValues(scope))),
+    message: hideSecretText(
+      (isDrill ? DRILL_NOTICE : '') + renderString(approval.message, withoutSecretValues(scope)),
+    ),
     approvers: approval.approvers,
     quorum: approval.quorum ?? 1,
     excludeRequester: approval.excludeRequester ?? true,

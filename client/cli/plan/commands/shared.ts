@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander';
 import { collectRepeatedOption, outputOption, yesOption } from '../../core/commands/shared.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { addWatchOptions } from '../../core/watch-options.js';
+import type { GroupOptions } from '../moves/group-flags.js';
 
 /** The options of every command that creates an execution. */
 export interface NewExecutionOptions {
@@ -29,12 +30,6 @@ export const readSecretsOption = (): Option =>
   );
 
 /** The flags with which a command takes the moves of all applications that leave a site (O12.17). */
-export interface GroupOptions {
-  from: string;
-  allNamespaces?: boolean | undefined;
-  selector?: string | undefined;
-}
-
 export const FROM_OPTION = [
   '--from <site>',
   'instead of the argument: the move of every application whose source is this site',

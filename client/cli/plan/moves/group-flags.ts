@@ -1,6 +1,11 @@
 import type { Command } from 'commander';
 import { usageError } from '../../core/cli-error.js';
-import type { GroupOptions } from '../commands/shared.js';
+
+export interface GroupOptions {
+  from: string;
+  allNamespaces?: boolean | undefined;
+  selector?: string | undefined;
+}
 
 /**
  * @param single the flags that apply only to one execution, by their names in the options

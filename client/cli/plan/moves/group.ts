@@ -13,7 +13,7 @@ import { quoteShellWord, type CommandContext } from '../../core/context.js';
 import { collectListPages } from '../../core/list-all.js';
 import { oneLine } from '../../core/render/text.js';
 import { sendToEach } from '../../core/send-to-each.js';
-import type { GroupOptions } from '../commands/shared.js';
+import type { GroupOptions } from './group-flags.js';
 
 export interface MoveGroup {
   cluster: ClusterConnection;

@@ -13,7 +13,7 @@ import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { answerAll } from '../answer-all.js';
 import type { AnswerOptions } from '../answer-subject.js';
-import type { GroupOptions } from '../commands/shared.js';
+import type { GroupOptions } from './group-flags.js';
 import type { CancelOptions } from '../work/cancel.js';
 import { buildMissingReasonError, type ContinueOptions } from '../work/continue.js';
 import { buildContextFact, qualifiedNameOf, selectMoves, sendForEach, type MoveGroup } from './group.js';

@@ -14,7 +14,7 @@ import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { renderProgressBar, showTotals, type TotalsFrame } from '../../core/show-totals.js';
 import { limitWatch } from '../../core/watch-limit.js';
-import type { GroupOptions } from '../commands/shared.js';
+import type { GroupOptions } from './group-flags.js';
 import { isCheckedFirst, isPastCheck, MAX_CHECK_WAIT_MS } from '../start-execution.js';
 import { qualifiedNameOf, selectMoves, withRuns, type MoveGroup } from './group.js';
 
