@@ -69,6 +69,13 @@ export const hangingJob = (id: string) => ({
   },
 });
 
+const CRON_JOB = { apiVersion: 'batch/v1', kind: 'CronJob' };
+const yearlyJob = (namespace: string) => ({
+  ...CRON_JOB,
+  metadata: { namespace, name: 'report' },
+  spec: { schedule: '0 0 1 1 *', jobTemplate: { spec: hangingJob(namespace).job.template.spec } },
+});
+
 const ACTIONS = {
   Create: (id: string) => resource('Create', { ...configMap(id, `${id}-new`), data }),
   Apply: (id: string) => resource('Apply', { ...configMap(id), data }),
@@ -79,6 +86,7 @@ const ACTIONS = {
       { selector: { matchLabels: { id } } },
     ),
   Delete: (id: string) => resource('Delete', configMap(id)),
+  Workloads: (id: string) => ({ type: 'Workloads', workloads: { operation: 'Stop', namespaces: [id] } }),
   Job: hangingJob,
   Script: (id: string) => ({
     type: 'Job',
@@ -140,6 +148,8 @@ export async function runDeadSiteCase(
   const readTarget = async () => {
     const recorder = host ?? inPod;
     if (recorder !== undefined) return recorder.of('/do').length > 0 && recorder.of('/undo').length === 0;
+    if (type === 'Workloads')
+      return (await site.kube.get({ ...CRON_JOB, namespace: id, name: 'report' })).spec;
     if (type === 'Script') {
       const jobs = await site.kube.list({ apiVersion: 'batch/v1', kind: 'Job' }, { namespace: 'default' });
       return jobs.items.map(({ metadata }) => metadata.name).filter((name) => name.startsWith(`${id}-`));
@@ -156,6 +166,9 @@ export async function runDeadSiteCase(
       target: host ? undefined : { kubeconfigSecretRef: { name: id } },
     } as Action;
     await site.kube.create({ ...configMap(id), data: { role: 'original' } });
+    if (type === 'Workloads')
+      for (const object of [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: id } }, yearlyJob(id)])
+        await site.kube.create(object);
     await create('Secret', id, {
       apiVersion: 'v1',
       stringData: { kubeconfig: relay.kubeconfig, password: PASSWORD },

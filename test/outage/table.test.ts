@@ -26,7 +26,7 @@ it('the table has every type that takes a target', () => {
   const types = Object.entries(ACTIONS).flatMap(([type, descriptor]) =>
     'targetable' in descriptor ? type : [],
   );
-  expect(types).toEqual(['HTTP', 'Job', 'KubernetesResource', 'Wait', 'Exec']);
+  expect(types.toSorted()).toEqual(['Exec', 'HTTP', 'Job', 'KubernetesResource', 'Wait', 'Workloads']);
 });
 
 it.each(DEAD_SITE_TYPES)(
