@@ -43,3 +43,13 @@ export const normalizeHost = (host: string): string =>
     .toLowerCase()
     .replace(/^\[|\]$/g, '')
     .replace(/\.$/, '');
+
+/** Such as `in namespace shop with labels tier=1`. */
+export const describeListScope = ({
+  namespace,
+  labelSelector,
+}: {
+  namespace?: string | undefined;
+  labelSelector?: string | undefined;
+}): string =>
+  `in ${namespace === undefined ? 'any namespace' : `namespace ${namespace}`}${labelSelector ? ` with labels ${labelSelector}` : ''}`;

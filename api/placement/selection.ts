@@ -1,4 +1,5 @@
 /** What the CLI and plan actions share when they select the applications of a cluster (P28.1). Pure. */
+import { describeListScope } from '../core/text.js';
 import { primaryClusterOf } from './control.js';
 import { OCM_APIS } from './names.js';
 import { recordedPlanOf } from './recorded-plan.js';
@@ -15,10 +16,6 @@ export const MAX_CONCURRENT_REQUESTS = 4;
 
 export const placementNameOf = ({ metadata }: DRPlacementControl): string =>
   `${metadata.namespace}/${metadata.name}`;
-
-/** Such as `in namespace shop with labels tier=1`. */
-export const describePlacementScope = ({ namespace, labelSelector }: PlacementScope): string =>
-  `in ${namespace === undefined ? 'any namespace' : `namespace ${namespace}`}${labelSelector ? ` with labels ${labelSelector}` : ''}`;
 
 export const listPlacementClusters = (controls: readonly DRPlacementControl[]): string[] =>
   [
@@ -41,7 +38,7 @@ export function explainEmptySelection(
   scope: PlacementScope,
   from: string,
 ): string | undefined {
-  const [where, clusters] = [describePlacementScope(scope), listPlacementClusters(controls)];
+  const [where, clusters] = [describeListScope(scope), listPlacementClusters(controls)];
   if (controls.length === 0) return `there is no placement ${where}`;
   return clusters.includes(from)
     ? undefined

@@ -1,4 +1,5 @@
 /** Finds the applications that `--from`, `-A` and `-l` select, with their executions (O12.17). */
+import { describeListScope } from '../../../../api/core/text.js';
 import { findOtherSite, movePlanName } from '../../../../api/plan/application/moves.js';
 import { APPLICATION_TYPE } from '../../../../api/plan/application/names.js';
 import type { Move } from '../../../../api/plan/application/next-move.js';
@@ -68,7 +69,7 @@ function explainEmptyGroup(
   { from, selector }: GroupOptions,
   namespace: string | undefined,
 ): CliError {
-  const scope = `in ${namespace === undefined ? 'any namespace' : `namespace ${namespace}`}${selector ? ` with labels ${selector}` : ''}`;
+  const scope = describeListScope({ namespace, labelSelector: selector });
   const sites = [...new Set(all.flatMap(({ spec }) => spec.sites))].sort();
   const known = sites.length === 0 ? '' : `; their sites are ${sites.join(', ')}`;
   return new CliError(oneLine(`no application ${scope} has the site "${from}"${known}`), {
@@ -83,7 +84,7 @@ const planKeyOf = ({ metadata, spec }: DRPlanExecution): string => `${metadata.n
 
 /** Gives each move its own of these executions. */
 export function withRuns(moves: readonly Move[], executions: Iterable<DRPlanExecution>): Move[] {
-  const byPlan = groupBy([...executions], planKeyOf);
+  const byPlan = groupBy(executions, planKeyOf);
   return moves.map((move) => ({ ...move, runs: listPlanKeys(move).flatMap((key) => byPlan.get(key) ?? []) }));
 }
 

@@ -1,12 +1,8 @@
 /** Sends the requests of an evacuation as dry runs (P28.8). */
-import { countOf } from '../../../../../api/core/text.js';
+import { countOf, describeListScope } from '../../../../../api/core/text.js';
 import { describeDoubt } from '../../../../../api/placement/move.js';
 import type { PlacementAction } from '../../../../../api/placement/recorded-plan.js';
-import {
-  describePlacementScope,
-  explainEmptySelection,
-  MAX_CONCURRENT_REQUESTS,
-} from '../../../../../api/placement/selection.js';
+import { explainEmptySelection, MAX_CONCURRENT_REQUESTS } from '../../../../../api/placement/selection.js';
 import {
   softenedFinding,
   acceptedFinding,
@@ -44,7 +40,7 @@ export async function preflightEvacuation(
   ];
   return toFinding(
     sender.addFailures(all).map(warnIfUnprotected),
-    `${describePlacementScope(scope)} can leave ${from}`,
+    `${describeListScope(scope)} can leave ${from}`,
     gaps,
   );
 }

@@ -2,15 +2,11 @@
 import { NOTHING_TESTED } from '../../../../../api/plan/drill/incomplete.js';
 import { ANNOTATIONS } from '../../../../../api/core/group.js';
 import type { Refusal } from '../../../../../api/core/refusal.js';
-import { countOf } from '../../../../../api/core/text.js';
+import { countOf, describeListScope } from '../../../../../api/core/text.js';
 import { unproven } from '../../../../../api/core/warning.js';
 import { lastMoveOf, moveOf, hasMoveBegun } from '../../../../../api/placement/move.js';
 import type { PlacementAction } from '../../../../../api/placement/recorded-plan.js';
-import {
-  describePlacementScope,
-  explainEmptySelection,
-  MAX_CONCURRENT_REQUESTS,
-} from '../../../../../api/placement/selection.js';
+import { explainEmptySelection, MAX_CONCURRENT_REQUESTS } from '../../../../../api/placement/selection.js';
 import { sleepUnlessAborted } from '../../../../../runtime/poll.js';
 import type { Attempt, AttemptResult } from '../../../attempt/handler.js';
 import { isMarkedBy } from '../../../objects/marks.js';
@@ -73,7 +69,7 @@ export async function runEvacuation(attempt: Attempt, action: PlacementAction): 
   )
     return leaveToSettle(attempt, result.message);
   if (result.kind !== 'succeeded' || polled.all?.length !== 0) return result;
-  const message = `no application ${describePlacementScope(selection.scope)} is on ${selection.from}`;
+  const message = `no application ${describeListScope(selection.scope)} is on ${selection.from}`;
   return {
     ...result,
     message,

@@ -1,9 +1,9 @@
 /** Finds the applications that `--from`, `-A` and `-l` select, and sends a request to each (P28.1). */
+import { describeListScope } from '../../../../../api/core/text.js';
 import type { Command } from 'commander';
 import { isManagedClusterAvailable } from '../../../../../api/placement/managed-objects.js';
 import { DRPC } from '../../../../../api/placement/names.js';
 import {
-  describePlacementScope,
   explainEmptySelection,
   listPlacementClusters,
   managedClusterKey,
@@ -80,7 +80,7 @@ export async function selectPlacements(
   return {
     hub,
     namespace,
-    scope: describePlacementScope(scope),
+    scope: describeListScope(scope),
     controls,
     available: having(true),
     unavailable: having(false),
