@@ -40,6 +40,8 @@ const CLUSTER_SCOPED = new Map<string, readonly string[]>(
 /** Other kinds that handlers read or generated plans write, with whether they are namespaced. */
 const OTHER_KINDS = new Map([
   ['Application.argoproj.io', true],
+  ['ApplicationSet.argoproj.io', true],
+  ['Cluster.postgresql.cnpg.io', true],
   ['HelmRelease.helm.toolkit.fluxcd.io', true],
   ['Kustomization.kustomize.toolkit.fluxcd.io', true],
   ['ScaledObject.keda.sh', true],
