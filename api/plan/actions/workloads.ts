@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Problem } from '../../core/problem.js';
 import { error, formatFieldValue } from '../../core/schemas/fields.js';
+import { gitOpsSchema, switchSchema } from '../gitops.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { checkName } from '../validate/names.js';
 import { isTemplated } from '../validate/sample.js';
@@ -11,11 +12,11 @@ import { SCALABLE_TYPES, SWITCHED_TYPES } from '../workloads.js';
 /** `Kind/name` or `namespace/Kind/name`. */
 export const OBJECT_ENTRY = /^([a-z0-9][a-z0-9-]*\/)?[A-Z][A-Za-z0-9]*\/[^/\s]+$/;
 
-const OPERATIONS = ['Stop', 'Start'] as const;
+const OPERATIONS = ['Stop', 'Start', 'SuspendGitOps'] as const;
 
 const workloadsActionSchema = z
   .object({
-    operation: z.enum(OPERATIONS).describe('Stop or Start.'),
+    operation: z.enum(OPERATIONS).describe('Stop or Start. SuspendGitOps does only what both do first in an Emergency run of an application.'),
     namespaces: z.array(z.string().min(1).max(253)).min(1).max(64).describe('Namespaces of the workloads.'),
     exclude: z
       .array(z.string().min(1).max(512))
@@ -30,6 +31,8 @@ const workloadsActionSchema = z
       .describe(
         "DRApplication whose inventory gives Start its counts (default: an autoscaler's minimum, or 1), and whose data entries account for pods.",
       ),
+    gitOps: gitOpsSchema.optional(),
+    switch: switchSchema.optional(),
   })
   .describe('Stops or starts all workloads of some namespaces.');
 export type WorkloadsAction = z.infer<typeof workloadsActionSchema>;
@@ -64,8 +67,17 @@ function checkWorkloads(block: WorkloadsAction, _step: StepFields, path: string)
           ),
     ),
     ...checkName(application, `${path}.application`, 'subdomain'),
+    ...(block.operation === 'SuspendGitOps' && application === undefined
+      ? [error(`${path}.application`, 'InvalidField', 'is missing, and SuspendGitOps needs it; name a DRApplication')]
+      : []),
+    ...checkSwitch(block.switch, `${path}.switch`),
   ];
 }
+
+export const checkSwitch = (block: WorkloadsAction['switch'], path: string): Problem[] =>
+  block !== undefined && block.active === block.standby
+    ? [error(`${path}.standby`, 'InvalidField', 'equals active, so a move would change nothing; set another value')]
+    : [];
 
 /** Only a run knows which kinds there are, and checks each object. */
 function checkWorkloadsPolicy({ namespaces }: WorkloadsAction, policy: Policy): FieldPolicyResult[] {

@@ -45,10 +45,21 @@ export const inventorySchema = z
 export type Inventory = z.infer<typeof inventorySchema>;
 export type InventoryContents = Omit<Inventory, 'site' | 'takenAt'>;
 
+const declarationSchema = z.object({
+  field: z.string().max(1024).describe('The object, and the JSON pointer of the field.'),
+  revision: text('What the syncer had applied then.'),
+});
+export type Declaration = z.infer<typeof declarationSchema>;
+
 export const gapSchema = z.object({
   reason: text('The kind of gap, such as UnaccountedPod.'),
   subject: z.string().max(1024).describe('What it is about, such as shop/Deployment/web.'),
   message: z.string().max(2048).describe('The cause and the fix.'),
+  lines: z.string().optional().describe('YAML for the manifest of a syncer, which closes the gap.'),
+  declared: listOf(
+    declarationSchema,
+    'The fields that Git declares. They are kept after a move has taken their ownership.',
+  ).optional(),
 });
 export type Gap = z.infer<typeof gapSchema>;
 
@@ -61,6 +72,8 @@ export interface SiteSurvey {
   /** The pods that Stop would wait for, as `namespace/Pod/name`. */
   pods: string[];
   gaps: (Gap & { reason: SurveyGapReason })[];
+  /** The syncers in this cluster that a move may ask or suspend, as entries for `spec.gitOps.syncers`. */
+  syncers?: string[] | undefined;
 }
 
 /** `NotListable` has the subject `namespace/Kind`, and `MissingNamespace` the namespace. With either, the survey is incomplete. */
@@ -68,5 +81,8 @@ export type SurveyGapReason =
   | 'UnaccountedPod'
   | 'UnaccountedClaim'
   | 'Contested'
+  | 'GitOpsStalled'
+  | 'GitOpsSuspended'
+  | 'SwitchMissing'
   | 'NotListable'
   | 'MissingNamespace';

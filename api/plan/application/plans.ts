@@ -24,16 +24,21 @@ const targetOf = (side: 'from' | 'to'): ActionTarget => ({
 });
 
 /** What Stop and Start leave alone, and what else accounts for pods and claims. */
-export function buildSurveyScope({ namespaces, exclude = [], data = [] }: DRApplicationSpec): {
+export function buildSurveyScope(spec: DRApplicationSpec): Pick<DRApplicationSpec, 'gitOps' | 'switch'> & {
   namespaces: string[];
   exclude: string[];
   covered: string[];
+  hasTraffic: boolean;
 } {
+  const { namespaces, exclude = [], data = [], traffic, gitOps } = spec;
   const moved = data.flatMap(({ workflowRef, covers }) => (workflowRef === undefined ? [] : covers));
   return {
     namespaces,
     exclude: [...new Set([...exclude, ...moved])],
     covered: data.flatMap(({ covers }) => covers),
+    hasTraffic: traffic?.length !== 0,
+    gitOps,
+    switch: spec.switch,
   };
 }
 
@@ -106,8 +111,14 @@ export function buildMoveDefinitions({ metadata, spec }: DRApplication): MoveDef
 }
 
 function listSteps(application: string, spec: DRApplicationSpec): Record<string, Step[]> {
-  const { namespaces, exclude } = buildSurveyScope(spec);
-  const scope = { namespaces, exclude: exclude.length === 0 ? undefined : exclude, application };
+  const { namespaces, exclude, gitOps } = buildSurveyScope(spec);
+  const scope = {
+    namespaces,
+    exclude: exclude.length === 0 ? undefined : exclude,
+    application,
+    gitOps,
+    switch: spec.switch,
+  };
   const checkSite = (name: string, side: 'from' | 'to'): Action => ({
     name,
     type: 'Wait',
@@ -135,8 +146,18 @@ function listSteps(application: string, spec: DRApplicationSpec): Record<string,
     timeout: '10s',
     retryPolicy: { limit: 0 },
   };
+  // Start would be too late for a database that a person promotes. A workflow's steps suspend for themselves.
+  const suspend: Action = {
+    name: 'suspend-gitops',
+    type: 'Workloads',
+    target: targetOf('to'),
+    when: 'runMode == "Emergency"',
+    workloads: { operation: 'SuspendGitOps', ...scope },
+  };
+  const suspendsEarly =
+    gitOps?.syncers !== undefined && listStepEntries(spec).data.some(({ workflowRef }) => workflowRef === undefined);
   return {
-    check: [{ name: 'check', actions: [checkSite('new-site-answers', 'to')] }],
+    check: [{ name: 'check', actions: [checkSite('new-site-answers', 'to'), ...(suspendsEarly ? [suspend] : [])] }],
     stop: [{ name: 'stop', actions: [stop] }],
     data: listEntrySteps('data', spec),
     start: [{ name: 'start', actions: [start, guard] }],

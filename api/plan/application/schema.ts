@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { cel, conditionsSchema, time } from '../../core/schema.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { approval } from '../actions/approval.js';
+import { gitOpsSchema, switchSchema } from '../gitops.js';
 import { objectivesSpecSchema } from '../schema/objectives.js';
 import { planSpecSchema, workflowReferenceSchema } from '../schema/plan.js';
 import { gapSchema, inventorySchema, MAX_INVENTORY_ITEMS } from './inventory.js';
@@ -72,6 +73,8 @@ export const applicationSpecSchema = z
       .optional()
       .describe('Recovery objectives of a move.'),
     exclude: objectList('Workloads and pods that a move leaves alone').optional(),
+    gitOps: gitOpsSchema.optional(),
+    switch: switchSchema.optional(),
     data: z
       .array(dataEntrySchema)
       .max(50)

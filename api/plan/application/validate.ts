@@ -1,7 +1,7 @@
 import type { Problem } from '../../core/problem.js';
 import { error, formatFieldValue, readSpec } from '../../core/schemas/fields.js';
 import { checkApprovers } from '../actions/approval.js';
-import { OBJECT_ENTRY } from '../actions/workloads.js';
+import { checkSwitch, OBJECT_ENTRY } from '../actions/workloads.js';
 import { checkName, checkUnique, MAX_NAME_LENGTH } from '../validate/names.js';
 import { validatePlan } from '../validate/plan.js';
 import { SITE_PARAMETERS } from './moves.js';
@@ -37,6 +37,7 @@ export function validateApplication(object: unknown): Problem[] {
     ...checkDistinct(spec.namespaces, 'spec.namespaces'),
     ...checkObjectList(spec.exclude ?? [], 'spec.exclude', spec),
     ...checkEntries(spec),
+    ...checkSwitch(spec.switch, 'spec.switch'),
   ];
   if (problems.length > 0) return problems;
   const { plans, workflows } = buildMoveDefinitions({ metadata: { name, namespace }, spec });

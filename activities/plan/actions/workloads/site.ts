@@ -1,6 +1,7 @@
 /** Sorts the objects of a site into what Stop and Start move, what they leave alone, and what nothing accounts for. Pure. */
 import { isObject } from '../../../../api/core/json.js';
 import { groupOf } from '../../../../api/plan/effects/targets.js';
+import type { GitOps, Switch } from '../../../../api/plan/gitops.js';
 import { CRON_JOB, ROLLOUT, SCALED_JOB, SCALED_OBJECT } from '../../../../api/plan/workloads.js';
 import type { ObjectType } from '../../../../api/plan/workloads.js';
 import type { KubeObject } from '../../../../kube/object.js';
@@ -13,6 +14,10 @@ export interface SurveyScope {
   exclude: readonly string[];
   /** What any data entry covers. It accounts for pods and claims, and is still stopped if it has a scale. */
   covered: readonly string[];
+  /** False if a move switches no traffic. */
+  hasTraffic?: boolean | undefined;
+  gitOps?: GitOps | undefined;
+  switch?: Switch | undefined;
 }
 
 export interface ObjectName {

@@ -3,9 +3,12 @@ import type { InventoryContents, SiteSurvey } from '../../../../api/plan/applica
 import { ENTRY_POINT_TYPES, listContainers, podSpecOf } from '../../../../api/plan/workloads.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
+import { surveySyncers, type Declarations } from '../../gitops/gaps.js';
+import { createSyncerFinder } from '../../gitops/syncers.js';
 import { findOrdinal } from '../objects/losses/stateful-set.js';
 import { planStop } from './changes.js';
-import { discoverCustomTypes, listInNamespaces, readSite } from './read-site.js';
+import { describeUnusableSwitch, readMovedFields } from './moved-fields.js';
+import { discoverCustomTypes, listInNamespaces, readSite, type SiteReader } from './read-site.js';
 import {
   countReadyReplicas,
   createOwnerLookup,
@@ -15,9 +18,6 @@ import {
   isNamedIn,
   isPaused,
   isSuspended,
-  KEDA_PAUSE,
-  KEDA_PAUSE_AT,
-  listManagers,
   readPausedReplicas,
   specOf,
   statusOf,
@@ -25,7 +25,6 @@ import {
 import type { Site, SurveyScope } from './site.js';
 
 const CLAIM = { apiVersion: 'v1', kind: 'PersistentVolumeClaim' };
-const SYNCERS: readonly string[] = ['argocd-controller', 'kustomize-controller', 'helm-controller'];
 
 type Gaps = SiteSurvey['gaps'];
 
@@ -34,6 +33,7 @@ export async function surveySite(
   kube: KubeClient,
   scope: SurveyScope,
   signal: AbortSignal,
+  declarations?: Declarations,
 ): Promise<SiteSurvey> {
   const reader = { kube, signal };
   const namespaces = [...new Set(scope.namespaces)];
@@ -47,6 +47,7 @@ export async function surveySite(
     ({ namespace }) => !site.missingNamespaces.includes(namespace),
   );
   const kept = claims.objects.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const gitOps = await surveyGitOps(site, scope, reader, declarations);
   const gaps: Gaps = [
     ...site.missingNamespaces.map((subject) => ({
       reason: 'MissingNamespace' as const,
@@ -60,7 +61,7 @@ export async function surveySite(
     })),
     ...describeUnaccountedPods(site).map((gap) => ({ reason: 'UnaccountedPod' as const, ...gap })),
     ...listUnaccountedClaims(kept, site, scope),
-    ...listContested(site),
+    ...gitOps.gaps,
   ];
   return {
     contents: describeContents(site, kept, entries.objects.filter(isEntryPoint)),
@@ -69,7 +70,24 @@ export async function surveySite(
       .sort(),
     pods: site.pods.flatMap(({ pod, role }) => (role === 'unaccounted' ? [] : formatName(pod))).sort(),
     gaps: sortBy(gaps, ({ reason, subject }) => `${reason} ${subject}`),
+    syncers: gitOps.syncers,
   };
+}
+
+async function surveyGitOps(
+  site: Site,
+  scope: SurveyScope,
+  reader: SiteReader,
+  declarations: Declarations | undefined,
+): Promise<Pick<SiteSurvey, 'gaps' | 'syncers'>> {
+  const { objects, fields, switched } = await readMovedFields(site, scope, reader);
+  const { gitOps } = scope;
+  const options = { finder: createSyncerFinder(reader, gitOps), gitOps, declarations, now: reader.kube.now() };
+  if (scope.switch === undefined || switched !== undefined) return surveySyncers(objects, fields, options);
+  // Without its switch, every count would be named as contested too.
+  const { gaps, syncers } = await surveySyncers(objects, [], options);
+  const message = describeUnusableSwitch(scope.switch);
+  return { gaps: [...gaps, { reason: 'SwitchMissing', subject: 'switch', message }], syncers };
 }
 
 const sortBy = <T>(items: readonly T[], keyOf: (item: T) => string): T[] =>
@@ -150,21 +168,4 @@ function listUnaccountedClaims(claims: readonly KubeObject[], site: Site, scope:
         message: `${formatName(claim)} belongs to no data entry, so its data would stay behind; add ${owner} to covers of one`,
       };
     });
-}
-
-function listContested({ workloads, cronJobs, scaledObjects, scaledJobs }: Site): Gaps {
-  const fields = [
-    ...workloads.map(({ object }) => ({ object, path: ['spec', 'replicas'] })),
-    ...cronJobs.map((object) => ({ object, path: ['spec', 'suspend'] })),
-    ...[...scaledObjects, ...scaledJobs].flatMap((object) =>
-      [KEDA_PAUSE, KEDA_PAUSE_AT].map((name) => ({ object, path: ['metadata', 'annotations', name] })),
-    ),
-  ];
-  return fields.flatMap(({ object, path }): Gaps => {
-    const syncer = listManagers(object, path).find((manager) => SYNCERS.includes(manager));
-    if (syncer === undefined) return [];
-    const subject = formatName(object);
-    const message = `"${syncer}" owns ${path.join('.')} of ${subject}, and would undo a move; remove that field from Git`;
-    return [{ reason: 'Contested', subject, message }];
-  });
 }

@@ -1,5 +1,6 @@
 /** A Workloads action finds its objects when it runs, so it needs their kinds within its namespaces. */
 import { API_VERSION } from '../../../../api/core/group.js';
+import { DATABASE_TYPE, parseSyncerEntry } from '../../../../api/plan/gitops.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { Action } from '../../../../api/plan/types.js';
 import {
@@ -16,7 +17,7 @@ import type { Need, NeedContext } from './need.js';
 /** A check of the action reports the permissions that its writes lack, so those are optional here. */
 export function listWorkloadsNeeds({ workloads }: Action, { scope }: NeedContext): Need[] {
   if (workloads === undefined) return [];
-  return workloads.namespaces.flatMap((written): Need[] => {
+  const inNamespaces = workloads.namespaces.flatMap((written): Need[] => {
     const namespace = renderString(written, scope);
     const optional = (verbs: string[], type: Need['on'], subresource?: string): Need => ({
       ...optionalNeed(verbs, { ...type, namespace }),
@@ -42,8 +43,16 @@ export function listWorkloadsNeeds({ workloads }: Action, { scope }: NeedContext
       // Readiness compares a start with the quotas.
       ...['ResourceQuota', 'LimitRange'].map((kind) => optional(['list'], coreObjects(kind))),
       ...surveyed.map((type) => optional(['list'], type)),
+      ...(workloads.gitOps === undefined ? [] : [optional(['list'], DATABASE_TYPE)]),
     ];
   });
+  // These may be outside the namespaces, so each is granted by its name.
+  const { apiVersion = '', kind = '', namespace, name } = workloads.switch ?? {};
+  const named = [
+    ...(workloads.gitOps?.syncers ?? []).map(parseSyncerEntry),
+    ...(name === undefined ? [] : [{ apiVersion, kind, namespace, name }]),
+  ];
+  return [...inNamespaces, ...named.map((on) => optionalNeed(['get', 'patch'], on))];
 }
 
 /** The application is in the plan's namespace of the management cluster, whatever the action's target is. */

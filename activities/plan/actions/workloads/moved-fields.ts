@@ -1,0 +1,69 @@
+/** The fields of a site that a move changes, and that Git must therefore leave alone (S19.2). */
+import type { FieldPath } from '../../../../api/plan/effects/fields.js';
+import { DATABASE_TYPE, splitPointer, type Switch } from '../../../../api/plan/gitops.js';
+import { ENTRY_POINT_TYPES } from '../../../../api/plan/workloads.js';
+import { ignoring, isForbidden } from '../../../../kube/error.js';
+import type { KubeObject } from '../../../../kube/object.js';
+import type { Field } from '../../gitops/contests.js';
+import { hasSyncer } from '../../gitops/syncers.js';
+import { getObjectIfServed } from '../../objects/objects.js';
+import { listInNamespaces, type SiteReader } from './read-site.js';
+import { isNamedIn, KEDA_PAUSE, KEDA_PAUSE_AT } from './site.js';
+import type { Site, SurveyScope } from './site.js';
+
+const DNS_WEIGHT = ['metadata', 'annotations', 'external-dns.alpha.kubernetes.io/aws-weight'];
+const DATABASE_ROLE = ['primary', 'enabled'].map((name) => ['spec', 'replica', name]);
+
+const combine = (objects: readonly KubeObject[], paths: readonly FieldPath[]): Field[] =>
+  objects.flatMap((object) => paths.map((path) => ({ object, path })));
+
+export const listWorkloadFields = ({ workloads, cronJobs, scaledObjects, scaledJobs }: Site): Field[] => [
+  ...workloads.map(({ object }) => ({ object, path: ['spec', 'replicas'] })),
+  ...combine(cronJobs, [['spec', 'suspend']]),
+  ...combine(
+    [...scaledObjects, ...scaledJobs],
+    [KEDA_PAUSE, KEDA_PAUSE_AT].map((name) => ['metadata', 'annotations', name]),
+  ),
+];
+
+export const describeUnusableSwitch = ({ kind, namespace, name }: Switch): string =>
+  `the switch ${[namespace ?? [], kind, name].flat().join('/')} does not exist, or the account may not read it; create it outside Git, or repeat "drover join"`;
+
+/** @returns undefined if it does not exist or may not be read */
+export const readSwitch = (
+  { apiVersion, kind, namespace, name }: Switch,
+  { kube, signal }: SiteReader,
+): Promise<KubeObject | undefined> =>
+  getObjectIfServed(kube, { apiVersion, kind, namespace, name }, signal).catch(ignoring(isForbidden));
+
+/** A person changes these at an Approval, so no step shows them. */
+async function readRoleFields(scope: SurveyScope, reader: SiteReader): Promise<Field[]> {
+  const [databases, entryPoints] = await Promise.all([
+    listInNamespaces(scope.covered.length === 0 ? [] : [DATABASE_TYPE], scope.namespaces, reader),
+    listInNamespaces(scope.hasTraffic === false ? [] : ENTRY_POINT_TYPES, scope.namespaces, reader),
+  ]);
+  return [
+    ...combine(
+      databases.objects.filter((object) => isNamedIn(scope.covered, object)),
+      DATABASE_ROLE,
+    ),
+    ...combine(entryPoints.objects, [DNS_WEIGHT]),
+  ];
+}
+
+/** With a switch, Git is meant to declare the fields of the workloads, but not the switch. */
+export async function readMovedFields(
+  site: Site,
+  scope: SurveyScope,
+  reader: SiteReader,
+): Promise<{ objects: KubeObject[]; fields: Field[]; switched: KubeObject | undefined }> {
+  const own = listWorkloadFields(site);
+  const usesGitOps = scope.gitOps !== undefined || own.some(({ object }) => hasSyncer(object));
+  const [roles, switched] = await Promise.all([
+    usesGitOps ? readRoleFields(scope, reader) : [],
+    scope.switch && readSwitch(scope.switch, reader),
+  ]);
+  const path = splitPointer(scope.switch?.field ?? '');
+  const fields = [...(switched === undefined ? own : [{ object: switched, path }]), ...roles];
+  return { objects: [...new Set([...own, ...fields].map(({ object }) => object))], fields, switched };
+}
