@@ -21,6 +21,7 @@ import { describePreviewEnd, runPreview } from '../preview.js';
 import { describeReadiness } from '../render/readiness.js';
 import { getObject, keyFor } from '../resources.js';
 import { findEffectsHold } from '../../../../api/plan/read-back/names.js';
+import { describeGaps, readGaps } from './ready-gaps.js';
 
 /** Options of `drover ready`. */
 export interface ReadyOptions {
@@ -44,9 +45,11 @@ export async function showReadiness(
   let plan = await read();
   if (options.now === true) plan = await evaluateNow(context, cluster, { plan, read });
   const condition = findRecoveryReady(plan);
+  const gaps = await readGaps(cluster, plan, { isFresh: options.now === true });
   if (options.output === undefined) {
     for (const line of describeReadiness(plan, { style: terminal.outStyle, now: context.now() }))
       terminal.out(line);
+    for (const line of describeGaps(gaps)) terminal.out(line);
   } else {
     const { evaluatedAt, checks = [], findings = [], coverage } = plan.status?.readiness ?? {};
     await printValue(
@@ -58,13 +61,14 @@ export async function showReadiness(
         checks,
         findings,
         coverage,
+        gaps: gaps.length === 0 ? undefined : gaps,
         effects: findEffectsHold(plan.status),
       },
       options.output,
     );
   }
   const isUndone = findEffectsHold(plan.status)?.status === 'False';
-  return condition?.status === 'True' && !isUndone ? EXIT.ok : EXIT.invalid;
+  return condition?.status === 'True' && !isUndone && gaps.length === 0 ? EXIT.ok : EXIT.invalid;
 }
 
 async function readCheckedPlan(
