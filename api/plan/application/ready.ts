@@ -114,6 +114,9 @@ function findProblem(application: DRApplication): Refusal | undefined {
       reason: 'MoveUnfinished',
       message: `a move has stopped halfway; continue or revert execution "${move.execution}", or run plan ${either}`,
     };
+  // It comes before the outage that has caused it, so that it has an alert of its own.
+  const suspended = gaps.filter(({ reason }) => reason === 'GitOpsSuspended');
+  if (suspended.length > 0) return { reason: 'GitOpsSuspended', message: describeGaps(suspended) };
   const incomplete = gaps.filter(({ reason }) => INCOMPLETE_REASONS.includes(reason));
   if (incomplete[0] !== undefined) return { reason: incomplete[0].reason, message: describeGaps(incomplete) };
   if (stopped.length === 2)

@@ -24,6 +24,8 @@ export interface SurveyResult {
   source?: string | undefined;
   /** A standby installation learns of no move, so it takes the active site from the clusters. */
   isStandby?: boolean;
+  /** Git may deploy a workload only when the application's switch is set. */
+  hasSwitch?: boolean;
 }
 
 /** With one of these gaps, a survey does not show all that a site has. They are listed first, in this order. */
@@ -81,7 +83,12 @@ export function recordSurvey(status: DRApplicationStatus, result: SurveyResult):
     ...readings.flatMap((reading) =>
       listTwinGaps(next, reading, readWhole(readings.find(({ site }) => site === source))),
     ),
-  ];
+  ].filter(
+    ({ reason, site }) =>
+      // A failing release may be the reason to leave a site.
+      !(reason === 'GitOpsStalled' && site === (result.source ?? activeSite)) &&
+      !(reason === 'TwinMissing' && result.hasSwitch === true),
+  );
   return { ...next, gaps: gaps.length === 0 ? undefined : limitGaps(gaps) };
 }
 

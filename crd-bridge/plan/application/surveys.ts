@@ -4,6 +4,7 @@
  */
 import { canonicalJson } from '../../../api/core/json.js';
 import { FAILURE_EVENT } from '../../../api/core/warning.js';
+import { listDeclarations } from '../../../api/plan/application/inventory.js';
 import { findDestination, findOtherSite } from '../../../api/plan/application/moves.js';
 import { buildSurveyScope } from '../../../api/plan/application/plans.js';
 import { SURVEY_INTERVAL_MS } from '../../../api/plan/application/ready.js';
@@ -107,6 +108,7 @@ export function createSurveys(deps: SurveyDeps, enqueue: (key: string) => void):
       startedAt: new Date(attempt.startedAt).toISOString(),
       source: to && findOtherSite(application, to),
       isStandby: isStandby(deps),
+      hasSwitch: application.spec.switch !== undefined,
     };
     await deps.writer.status(deps.caches.applications, refOf(application), (current) =>
       versionOf(current) === version ? recordSurvey(current.status ?? {}, result) : undefined,
@@ -143,7 +145,7 @@ function findDueTime(deps: SurveyDeps, application: DRApplication): number {
 
 async function startSurvey(
   deps: SurveyDeps,
-  { metadata: { name, namespace = 'default', uid = '' }, spec }: DRApplication,
+  { metadata: { name, namespace = 'default', uid = '' }, spec, status }: DRApplication,
   attempt: Omit<Attempt, 'workflowId'>,
 ): Promise<Attempt> {
   const { cluster, sealer, settings } = deps;
@@ -162,9 +164,10 @@ async function startSurvey(
     serviceAccountName: spec.serviceAccountName ?? settings.defaultServiceAccount,
     snapshot: { name: '', digest: '', namespace },
   };
+  const declarations = Object.fromEntries(spec.sites.map((site) => [site, listDeclarations(status?.gaps, site)]));
   await startReadinessWorkflow(
     deps,
-    { workflowId, run, survey: { sites: spec.sites, ...buildSurveyScope(spec) } },
+    { workflowId, run, survey: { sites: spec.sites, ...buildSurveyScope(spec), declarations } },
     startedAt,
   );
   return { ...attempt, workflowId };
