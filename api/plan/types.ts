@@ -50,4 +50,5 @@ export type { Intervention, ParamOverride } from './schema/steering.js';
 export type { AbandonedAction, Preemption, Unreachable } from './schema/outage.js';
 export type { StepCounts } from './schema/readiness.js';
 export type { SiteReading } from './application/survey.js';
+export type { Declarations } from './application/inventory.js';
 export type { Coverage } from './schema/coverage.js';

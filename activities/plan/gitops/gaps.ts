@@ -1,5 +1,5 @@
 /** Describes the syncers of a site for an application's survey (S19.3, S19.4). It changes nothing. */
-import type { Declaration, SiteSurvey } from '../../../api/plan/application/inventory.js';
+import type { Declarations, SiteSurvey } from '../../../api/plan/application/inventory.js';
 import type { GitOps } from '../../../api/plan/gitops.js';
 import { describeKey, type KubeObject } from '../../../kube/object.js';
 import { findContests, formatField, isDeclared, withResumingParents } from './contests.js';
@@ -11,9 +11,6 @@ import { findStall, findSuspension, isActive, isSuspendedByDrover, isVisible, re
 import type { SyncerFinder, VisibleSyncer } from './syncers.js';
 
 type Gap = SiteSurvey['gaps'][number];
-
-/** What the last survey of a site has found in Git, by syncer. */
-export type Declarations = Record<string, Declaration[]>;
 
 const MAX_DECLARATIONS = 1000;
 

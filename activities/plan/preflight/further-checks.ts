@@ -1,4 +1,5 @@
-/** The checks that readiness adds to a step's dry run. All but that of permissions only warn (O5.9). */
+/** The checks that readiness adds to a step's dry run. All but those of permissions and contested fields only warn (O5.9). */
+import type { WorkloadsAction } from '../../../api/plan/actions/workloads.js';
 import { RenderError } from '../../../api/plan/template/render.js';
 import { keyOf } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
@@ -7,6 +8,7 @@ import { untriedFinding, warningFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt, Handler } from '../attempt/handler.js';
 import type { ObjectTask } from '../objects/object-task.js';
+import { checkContestedWrites } from './contested-writes.js';
 import { checkCredentials, TOKEN_EXPIRING } from './credentials.js';
 import { checkJobPods } from './job-pods.js';
 import { listActionNeeds } from './needs/action-needs.js';
@@ -24,6 +26,10 @@ export interface TriedStep {
   earlier: readonly PredictedWrite[];
   /** Its dry run or its read has been sent, which shows the permissions for that. */
   isTried?: boolean;
+  /** What it would write, if that is known before a run. */
+  tasks?: readonly ObjectTask[];
+  /** The Stop or Start of its plan, if that moves an application. */
+  move?: WorkloadsAction | undefined;
 }
 
 /** @param options.onlySure leaves out the checks that can only warn */
@@ -51,7 +57,7 @@ export function createFurtherChecks({ onlySure = false } = {}): (
 }
 
 async function* runChecks(
-  { attempt: tried, handler, earlier, isTried }: TriedStep,
+  { attempt: tried, handler, earlier, isTried, tasks = [], move }: TriedStep,
   {
     onlySure,
     checkPermission,
@@ -60,6 +66,8 @@ async function* runChecks(
 ): AsyncGenerator<PreflightFinding[]> {
   const attempt = { ...tried, scope: { ...tried.scope, outputStandIn: STAND_IN } };
   const { action, scope } = attempt;
+  const contested = await checkContestedWrites(tasks, attempt, { earlier, move });
+  yield onlySure ? contested.filter(({ level }) => level === 'problem') : contested;
   // The dry run of a Job does not show the permission for its Secret.
   if (onlySure && (!SURE_TYPES.has(action.type) || (isTried === true && action.type !== 'Job'))) return;
   if (!onlySure) yield await checkCredentials(attempt);

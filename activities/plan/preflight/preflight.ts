@@ -38,6 +38,7 @@ import { isTaken, listPlannedSteps } from '../../../api/plan/forecast/planned-st
 import type { PlannedStep } from '../../../api/plan/forecast/planned-steps.js';
 import type { TargetConnector } from '../attempt/target.js';
 import { createTargetConnector } from '../attempt/target.js';
+import { findMoveAction } from '../gitops/move-steps.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 import { isTolerated, tolerate, toleratedCheckMs, warnOfToleratedOutputs } from './tolerated.js';
 import type { CloudIdentity } from '../cloud/identity.js';
@@ -113,6 +114,7 @@ const checkMsOf = (action: Action, snapshot: Snapshot): number =>
 interface Pass extends PreflightOptions {
   run: RunIdentity;
   targets: TargetConnector;
+  move: TriedStep['move'];
   /** The writes of the steps so far, by API server. */
   predicted: Map<string, PredictedWrite[]>;
   /** The API servers already checked for field validation support. */
@@ -127,6 +129,7 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
     ...options,
     run: buildPreflightRun(options),
     targets: createTargetConnector(options.egress),
+    move: findMoveAction(options.snapshot),
     predicted: predictOuterWrites(options),
     servers: new Set(),
   };
@@ -336,8 +339,9 @@ async function tryAction(local: Attempt, result: ActionPreflight, pass: Pass): P
       attempt: { ...attempt, defined: listPredictedCrds(predicted) },
       handler: HANDLERS[type]({ egress: pass.egress }),
       earlier: [...predicted],
+      move: pass.move,
     };
-    await tryHandler(tried, result, predicted, pass);
+    tried.tasks = await tryHandler(tried, result, predicted, pass);
   } catch (error) {
     findings.push(errorToFinding(error, local));
   }
@@ -381,21 +385,21 @@ async function tryHandler(
   result: ActionPreflight,
   predicted: PredictedWrite[],
   { listsUnknown = false, servers, onPredicted }: Pass,
-): Promise<void> {
+): Promise<NonNullable<TriedStep['tasks']>> {
   const { findings, type } = result;
   if (handler.inspect !== undefined) {
     onPredicted();
     findings.push(await handler.inspect(attempt, { listsUnknown }));
-    return;
+    return [];
   }
   if (handler.writes === undefined) {
     findings.push(untriedFinding(`${type} changes nothing in a cluster`));
-    return;
+    return [];
   }
   const writes = await handler.writes(attempt);
   if (!writes.ok) {
     findings.push({ ...problemFinding(writes), object: writes.object });
-    return;
+    return [];
   }
   result.writes.push(...writes.tasks.map(({ operation, object }) => ({ operation, object })));
   if (writes.notStarted !== undefined)
@@ -410,6 +414,7 @@ async function tryHandler(
     findings.push(...(await checkPodQuota(object, attempt)));
   const unchecked = await warnIfNoFieldValidation(writes.tasks, attempt, servers);
   if (unchecked !== undefined) findings.push(unchecked);
+  return writes.tasks;
 }
 
 function errorToFinding(error: unknown, attempt: Attempt): PreflightFinding {

@@ -18,7 +18,7 @@ export function createSiteReader(
   deps: SnapshotCheckDeps,
 ): (run: RunIdentity, request: SurveyRequest) => Promise<SiteReading[]> {
   const connector = createTargetConnector(deps.egress);
-  return (run, { sites, ...scope }) =>
+  return (run, { sites, declarations, ...scope }) =>
     monitorCheck(2 * SITE_LIMIT_MS, async (signal) => {
       const account = await openPlanAccount(run, signal, deps);
       if ('reason' in account) return sites.map((site) => unreadable(site, account.message));
@@ -43,7 +43,7 @@ export function createSiteReader(
         const refused = account.policy.refuseCluster(server.hostname, Number(server.port) || 443);
         if (refused !== undefined) return unreadable(site, refused);
         return withBoundedSignal(signal, SITE_LIMIT_MS, (bounded) =>
-          surveySite(kube, scope, bounded).then(
+          surveySite(kube, scope, bounded, declarations?.[site]).then(
             (survey) => ({ site, server: kube.server, survey }),
             (error: unknown): SiteReading => {
               if (!(error instanceof KubeError) && !bounded.aborted) throw error;

@@ -6,6 +6,7 @@ import { isCoverageGap } from '../../../api/plan/schema/coverage.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { quoteLiveText } from '../../../api/plan/quote-live-value.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
+import { findMoveAction } from '../gitops/move-steps.js';
 import { checkCoverage } from './coverage/check.js';
 import { formatStaleDataRisk, listAcceptedByStep, provesFinalSync } from './final-sync.js';
 import { createFurtherChecks } from './further-checks.js';
@@ -193,8 +194,6 @@ async function checkApplication(
       refusal: staleData !== undefined && !provesFinalSync(snapshot, outer) ? staleData : undefined,
     });
   // The bridge has checked the gaps of a DRApplication, so their entries match nothing here (O13.7).
-  const isMove = Object.values(snapshot.workflows).some((workflow) =>
-    workflow.spec.actions.some(({ workloads }) => workloads?.application !== undefined),
-  );
+  const isMove = findMoveAction(snapshot) !== undefined;
   return { risks, isComplete: !isMove && coverage?.notChecked === undefined };
 }

@@ -49,7 +49,9 @@ const declarationSchema = z.object({
   field: z.string().max(1024).describe('The object, and the JSON pointer of the field.'),
   revision: text('What the syncer had applied then.'),
 });
-export type Declaration = z.infer<typeof declarationSchema>;
+
+/** What a survey of a site has found in Git, by syncer. */
+export type Declarations = Record<string, z.infer<typeof declarationSchema>[]>;
 
 export const gapSchema = z.object({
   reason: text('The kind of gap, such as UnaccountedPod.'),
@@ -62,6 +64,14 @@ export const gapSchema = z.object({
   ).optional(),
 });
 export type Gap = z.infer<typeof gapSchema>;
+
+export const listDeclarations = (
+  gaps: readonly (Gap & { site?: string | undefined })[] | undefined,
+  site: string,
+): Declarations =>
+  Object.fromEntries(
+    (gaps ?? []).flatMap(({ subject, declared, ...gap }) => (declared && gap.site === site ? [[subject, declared]] : [])),
+  );
 
 /** One reading of a site. Its lists are sorted, and omit excluded objects, so an unchanged site gives an equal survey. */
 export interface SiteSurvey {

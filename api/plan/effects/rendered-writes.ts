@@ -5,6 +5,7 @@ import { isObject } from '../../core/json.js';
 import { blockOf, changesNothing, operationOf } from '../actions/action-defaults.js';
 import { writtenUrlOf } from '../actions/http-service.js';
 import { findDescriptor } from '../actions/table.js';
+import { splitPointer } from '../gitops.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import { renderDocuments, renderString, tryRender, type RenderScope } from '../template/render.js';
 import type { Action } from '../types.js';
@@ -86,10 +87,19 @@ function createRenderer(action: Action, scope: RenderScope, planNamespace: strin
 
 /** Only a run knows the names, as with a selector. */
 function renderWorkloadsWrites(
-  { namespaces }: NonNullable<Action['workloads']>,
+  { operation, namespaces, switch: switched }: NonNullable<Action['workloads']>,
   { text, target }: Renderer,
 ): RenderedWrite[] {
-  return namespaces.flatMap((namespace) =>
+  if (operation === 'SuspendGitOps') return [];
+  const ofSwitch = [switched ?? []].flat().map(
+    ({ apiVersion, kind, namespace, name, field }): RenderedWrite => ({
+      target: { ...target(kind, namespace, name), group: groupOf(apiVersion) },
+      via: 'object',
+      fields: [splitPointer(field)],
+      replacesAll: false,
+    }),
+  );
+  const ofWorkloads = namespaces.flatMap((namespace) =>
     [...SCALABLE_TYPES, ...SWITCHED_TYPES].map((type): RenderedWrite => {
       const isScaled = SCALABLE_TYPES.includes(type);
       const pause = type === CRON_JOB ? ['spec', 'suspend'] : ['metadata', 'annotations'];
@@ -102,6 +112,7 @@ function renderWorkloadsWrites(
       };
     }),
   );
+  return [...ofWorkloads, ...ofSwitch];
 }
 
 function renderManifestWrites(

@@ -214,6 +214,10 @@ export const KUBERNETES_ACTIONS = {
       'A cluster did not apply the Subscription in time, or a started workload is not ready.',
       'Check that cluster or workload, or raise `timeout`.',
     ],
+    Contested: [
+      'Flux, Argo CD or another GitOps tool declares a field that a step or a move writes, and would put it back.',
+      'Have Git ignore the field or follow a switch. In your own plan, you can suspend the syncer in an earlier step.',
+    ],
     UnaccountedPod: [
       'A pod belongs to no workload that Drover can stop.',
       'Add its owner to `exclude`, or to `covers` of a data entry.',

@@ -204,6 +204,14 @@ export const APPLICATIONS = {
       'A move of the application is running.',
       'Wait for it or cancel it, then delete the application.',
     ],
+    GitOpsStalled: [
+      'A syncer of the standby site is suspended or failing, so a move may start an old release.',
+      'Resume or repair it.',
+    ],
+    GitOpsSuspended: [
+      'An Emergency run has suspended a syncer that would have undone it. Releases do not reach that site.',
+      'Add the lines that `drover ready` prints to Git, and then resume the syncer.',
+    ],
     HasGaps: [
       'A move would leave something behind, or fail.',
       'Fix each entry of `status.gaps`. A Planned run can also accept them, and an Emergency run starts anyway.',
@@ -233,6 +241,10 @@ export const APPLICATIONS = {
     SiteUnreachable: [
       'A site does not answer, or its kubeconfig Secret is missing or does not work.',
       'Repair its access with `drover join`. If the active site is down, start an Emergency run.',
+    ],
+    SwitchMissing: [
+      'A site lacks the object of `spec.switch`, or the account may not read it.',
+      'Create it outside Git, or repeat `drover join`.',
     ],
     TooManyObjects: [
       'The application has more than 1,000 workloads, CronJobs or autoscalers.',

@@ -27,6 +27,7 @@ const VERBS = new Map([
   ['Delete', 'Deletes'],
   ['Stop', 'Stops'],
   ['Start', 'Starts'],
+  ['SuspendGitOps', 'Suspends what would undo a move of'],
 ]);
 
 const verbOf = (action: Action): string =>

@@ -1,5 +1,5 @@
 /** The workflow that evaluates a plan's readiness, and its activity (O5.5). Part of the plan contract. */
-import type { SiteReading } from '../../../api/plan/types.js';
+import type { Declarations, SiteReading, WorkloadsAction } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../contract.js';
 import type { PreflightOutcome } from './preflight.js';
 
@@ -30,6 +30,11 @@ export interface SurveyRequest {
   namespaces: string[];
   exclude: string[];
   covered: string[];
+  hasTraffic?: boolean;
+  gitOps?: WorkloadsAction['gitOps'];
+  switch?: WorkloadsAction['switch'];
+  /** What the last survey has found in Git, by site. */
+  declarations?: Record<string, Declarations>;
 }
 
 /** Result of `drReadiness` and of its activity. The outcome of a survey has one reading for each site. */

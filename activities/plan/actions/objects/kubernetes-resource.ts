@@ -35,6 +35,7 @@ import {
 } from '../../../../api/plan/validate/output-source.js';
 import { resolvePatchType } from '../../../../api/plan/actions/patch-type.js';
 import { isWorkOfEarlierRelease } from '../../../../workflows/plan/contract.js';
+import { suspendBeforeWrite, withSuspensions } from '../../gitops/move-steps.js';
 import { performOnSelected } from './selected-effect.js';
 import { describeSelection, recordOfEmptySelection, selectObjects } from './selection.js';
 import { findMissingNamespace, withoutAbsentObjects } from './absent-objects.js';
@@ -68,10 +69,11 @@ export function createKubernetesResourceHandler(options: Partial<ObjectHandlerOp
       },
       async perform(task, tracked, { written }) {
         try {
+          const suspensions = await suspendBeforeWrite(task, tracked);
           const effect = await performOnSelected(task, tracked, (own) =>
             executeObjectTask(own, tracked, bounds),
           );
-          return (await waitForCrdServed(task, effect, tracked)) ?? effect;
+          return (await waitForCrdServed(task, effect, tracked)) ?? withSuspensions(effect, suspensions, tracked);
         } catch (error) {
           const early = retryIfCrdIsNew(error, task, written);
           if (early === undefined) throw error;

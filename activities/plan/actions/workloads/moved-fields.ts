@@ -4,11 +4,11 @@ import { DATABASE_TYPE, splitPointer, type Switch } from '../../../../api/plan/g
 import { ENTRY_POINT_TYPES } from '../../../../api/plan/workloads.js';
 import { ignoring, isForbidden } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import type { Field } from '../../gitops/contests.js';
+import { readField, type Field } from '../../gitops/contests.js';
 import { hasSyncer } from '../../gitops/syncers.js';
 import { getObjectIfServed } from '../../objects/objects.js';
 import { listInNamespaces, type SiteReader } from './read-site.js';
-import { isNamedIn, KEDA_PAUSE, KEDA_PAUSE_AT } from './site.js';
+import { isNamedIn, isSameName, KEDA_PAUSE, KEDA_PAUSE_AT } from './site.js';
 import type { Site, SurveyScope } from './site.js';
 
 const DNS_WEIGHT = ['metadata', 'annotations', 'external-dns.alpha.kubernetes.io/aws-weight'];
@@ -35,6 +35,11 @@ export const readSwitch = (
   { kube, signal }: SiteReader,
 ): Promise<KubeObject | undefined> =>
   getObjectIfServed(kube, { apiVersion, kind, namespace, name }, signal).catch(ignoring(isForbidden));
+
+export const isStandbySwitch = (object: KubeObject, { switch: known }: SurveyScope): boolean =>
+  known !== undefined &&
+  isSameName({ kind: known.kind, metadata: known }, object) &&
+  readField(object, splitPointer(known.field)) === known.standby;
 
 /** A person changes these at an Approval, so no step shows them. */
 async function readRoleFields(scope: SurveyScope, reader: SiteReader): Promise<Field[]> {

@@ -1,5 +1,5 @@
 /** The prior state of a Workloads action: what it took from its application, and each object before its first write. */
-import type { Inventory } from '../../../../api/plan/application/inventory.js';
+import { listDeclarations, type Declarations, type Inventory } from '../../../../api/plan/application/inventory.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import { applicationKeyOf } from '../../../../api/plan/workloads.js';
@@ -18,6 +18,9 @@ import type { Change } from './changes.js';
 export interface ApplicationFacts {
   inventory?: Inventory | undefined;
   covered: string[];
+  hasTraffic?: boolean | undefined;
+  /** What the last survey has found in Git for the action's site. */
+  declarations?: Declarations | undefined;
 }
 
 export async function readApplication({
@@ -38,6 +41,8 @@ export async function readApplication({
   return {
     inventory: operation === 'Start' ? found?.status?.inventory : undefined,
     covered: (found?.spec.data ?? []).flatMap(({ covers }) => covers),
+    hasTraffic: found?.spec.traffic?.length !== 0,
+    declarations: listDeclarations(found?.status?.gaps, renderString(action.target?.kubeconfigSecretRef.name ?? '', scope)),
   };
 }
 

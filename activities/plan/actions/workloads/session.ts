@@ -50,13 +50,13 @@ export interface Session {
 
 export function openSession(attempt: Attempt, facts: ApplicationFacts): Session {
   const render = (text: string): string => renderString(text, attempt.scope);
-  const { namespaces = [], exclude = [] } = attempt.action.workloads ?? {};
+  const { namespaces = [], exclude = [], gitOps, switch: switched } = attempt.action.workloads ?? {};
   let { deadline } = attempt;
   let customTypes: ObjectType[] | undefined;
   const renewLimit = (): number => (deadline = attempt.renewLimit?.() ?? deadline);
   const session: Session = {
     attempt,
-    scope: { namespaces: namespaces.map(render), exclude: exclude.map(render), covered: facts.covered },
+    scope: { namespaces: namespaces.map(render), exclude: exclude.map(render), covered: facts.covered, hasTraffic: facts.hasTraffic, gitOps, switch: switched },
     facts,
     isEmergency: attempt.task.run.runMode === 'Emergency' && attempt.task.direction === 'forward',
     notes: [],

@@ -12,6 +12,7 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { sleepUnlessAborted } from '../../../../runtime/poll.js';
 import { refuseAction } from '../../attempt/failure.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
+import { hasSyncer } from '../../gitops/syncers.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { watchObjectsUntil } from '../../objects/observe.js';
 import { evaluateReadiness } from '../wait/readiness.js';
@@ -76,6 +77,8 @@ interface Unready {
   object: KubeObject;
   why: string;
   isFinal?: boolean | undefined;
+  /** Its syncer may have stopped it, so waiting does not help. */
+  isPutBack?: boolean;
 }
 
 function findUnready({ object: started, isOnDemand }: Change, site: Site): Unready[] {
@@ -84,7 +87,7 @@ function findUnready({ object: started, isOnDemand }: Change, site: Site): Unrea
   if (workload === undefined) return [];
   const { object, replicas } = workload;
   if (replicas === 0)
-    return isOnDemand === true ? [] : [{ object, why: 'another client has scaled it to zero' }];
+    return isOnDemand === true ? [] : [{ object, why: 'another client has scaled it to zero', isPutBack: hasSyncer(object) }];
   if (object.apiVersion === 'apps/v1') {
     const { holds, why = 'it is not ready', isTerminal } = evaluateReadiness(object, READINESS);
     return holds ? [] : [{ object, why, isFinal: isTerminal }];
@@ -99,6 +102,9 @@ async function awaitReady(changes: readonly Change[], session: Session): Promise
     const site = await session.read({ isProgress });
     const unready = awaited.flatMap((change) => findUnready(change, site));
     if (unready.length === 0) break;
+    const zeroed = unready.filter(({ isPutBack }) => isPutBack).map(({ object }) => formatName(object));
+    if (zeroed.length > 0)
+      return refuseAction('Conflict', `another client has scaled ${formatNames(zeroed)} to zero; suspend it, and continue the run`);
     const final = unready.filter(({ isFinal }) => isFinal);
     const shown = formatNames(
       (final.length > 0 ? final : unready).map(({ object, why }) => `${formatName(object)} (${why})`),

@@ -1,9 +1,9 @@
 /** Describes what a site runs, for an application's inventory and gaps. It changes nothing. */
-import type { InventoryContents, SiteSurvey } from '../../../../api/plan/application/inventory.js';
+import type { Declarations, InventoryContents, SiteSurvey } from '../../../../api/plan/application/inventory.js';
 import { ENTRY_POINT_TYPES, listContainers, podSpecOf } from '../../../../api/plan/workloads.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { surveySyncers, type Declarations } from '../../gitops/gaps.js';
+import { surveySyncers } from '../../gitops/gaps.js';
 import { createSyncerFinder } from '../../gitops/syncers.js';
 import { findOrdinal } from '../objects/losses/stateful-set.js';
 import { planStop } from './changes.js';

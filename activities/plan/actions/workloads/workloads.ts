@@ -1,10 +1,8 @@
 /** Handles Workloads actions (docs/dev/contracts/plans/18-workloads.md). */
-import type { Refusal } from '../../../../api/core/refusal.js';
 import { asWarning } from '../../../../api/core/warning.js';
 import { keyOf } from '../../../../kube/client.js';
 import { undoesRestoredRun } from '../../../../workflows/plan/contract.js';
 import type { CaptureOutcome } from '../../../../workflows/plan/contract/tasks.js';
-import type { NamedObject } from '../../../core/finding.js';
 import type { Attempt, AttemptResult, Handler, PlannedWrites } from '../../attempt/handler.js';
 import type { PriorDocument } from '../../objects/prior.js';
 import { MAX_OBJECTS } from '../objects/documents.js';
@@ -21,8 +19,10 @@ import { objectErrorToResult } from '../objects/object-errors.js';
 import { loadRecordedState, undoObjectTasks } from '../objects/object-undo-all.js';
 import { recordPriorState } from '../objects/prior-record.js';
 import { adviseOnRunningPods } from '../objects/undo/scaled-workloads.js';
-import { planStart, planStop } from './changes.js';
-import type { Change, StartPlan } from './changes.js';
+import { planStop } from './changes.js';
+import { moveWorkloads } from './move.js';
+import { isStandbySwitch } from './moved-fields.js';
+import { readPlan } from './plan.js';
 import {
   buildDocuments,
   buildFactsDocument,
@@ -33,10 +33,11 @@ import {
 } from './record.js';
 import { openSession } from './session.js';
 import type { Session } from './session.js';
-import { describeUnlistedKind, formatName } from './site.js';
+import { formatName } from './site.js';
 import type { Site } from './site.js';
-import { describeDefaults, describeMissing, findStartObstacle, startWorkloads } from './start.js';
-import { createPodWaiter, describeMissingNamespaces, findStopObstacle, stopWorkloads } from './stop.js';
+import { describeDefaults, describeMissing } from './start.js';
+import { createPodWaiter } from './stop.js';
+import { askSyncers, maySuspend, suspendBeforeMove } from './syncers.js';
 
 export const workloadsHandler: Handler & Required<Pick<Handler, 'capture' | 'writes'>> = {
   writes,
@@ -58,73 +59,37 @@ export const workloadsHandler: Handler & Required<Pick<Handler, 'capture' | 'wri
     ),
 };
 
-type Obstacle = Refusal & { object?: NamedObject | undefined };
-
-interface Plan {
-  site: Site;
-  changes: Change[];
-  /** Absent for a Stop. */
-  start: StartPlan | undefined;
-  /** Why nothing may be written. */
-  obstacle: Obstacle | undefined;
-}
-
-async function readPlan(session: Session): Promise<Plan> {
-  const { attempt, scope, facts, isEmergency } = session;
-  const site = await session.read();
-  const start =
-    attempt.action.workloads?.operation === 'Start'
-      ? planStart(site, scope, { inventory: facts.inventory, isEmergency })
-      : undefined;
-  const changes = start?.changes ?? planStop(site);
-  const [refused] = changes.flatMap(({ task }) => attempt.policy.refuseObject(task.object, 'Patch') ?? []);
-  const obstacle =
-    refused === undefined
-      ? ((isEmergency ? undefined : findPlannedObstacle(site, start)) ??
-        (start && findStartObstacle(start, session)))
-      : { reason: 'PolicyRefused', message: refused };
-  // An earlier step of the plan may deploy what there is to start.
-  const object = obstacle?.reason === 'NothingSelected' ? { kind: 'Deployment' } : undefined;
-  return { site, changes, start, obstacle: obstacle && { object, ...obstacle } };
-}
-
-/** An Emergency run does what it can, and reports the rest afterwards. */
-function findPlannedObstacle(site: Site, start: StartPlan | undefined): Obstacle | undefined {
-  const [[namespace], [unlisted], [missing] = []] = [site.missingNamespaces, site.unlisted, start?.missing];
-  if (namespace !== undefined) {
-    const message = `${describeMissingNamespaces(site)}; correct workloads.namespaces`;
-    return { reason: 'NotFound', message, object: { kind: 'Namespace', name: namespace } };
-  }
-  if (start === undefined) return findStopObstacle(site);
-  if (unlisted !== undefined) return { reason: 'Forbidden', message: describeUnlistedKind(unlisted) };
-  return missing && { reason: 'NotFound', message: describeMissing(start), object: missing };
-}
+/** Nothing resumes a syncer, so a suspension has neither a record nor an undo. */
+const onlySuspends = ({ action }: Attempt): boolean => action.workloads?.operation === 'SuspendGitOps';
 
 async function writes(attempt: Attempt): Promise<PlannedWrites> {
+  if (onlySuspends(attempt)) return { ok: true, tasks: [] };
   const session = openSession(attempt, await readApplication(attempt));
-  const { changes, start, obstacle } = await readPlan(session);
+  const { changes, switched, start, obstacle } = await readPlan(session);
   if (obstacle !== undefined) return { ok: false, ...obstacle };
   const defaults = start === undefined ? [] : describeDefaults(start, session);
   return {
     ok: true,
-    tasks: changes.map(({ task }) => task),
-    notStarted: start !== undefined && start.missing.length > 0 ? describeMissing(start) : undefined,
+    tasks: [...changes, ...switched].map(({ task }) => task),
+    notStarted: start !== undefined && start.missing.length > 0 && switched.length === 0 ? describeMissing(start) : undefined,
     ...(defaults.length > 0 && { warning: asWarning('NotInInventory', defaults.join('; ')) }),
   };
 }
 
 async function capture(attempt: Attempt): Promise<CaptureOutcome> {
+  if (onlySuspends(attempt)) return { kind: 'none' };
   const earlier =
     attempt.task.resume && (await attempt.priors.find(forwardOwner(attempt), undefined, { byDigest: false }));
   // The record of an earlier attempt stays. The action adds to it what it finds when it runs.
   if (earlier?.ok === true && earlier.state !== undefined)
     return recordPriorState(earlier.state.documents, attempt);
   const facts = await readApplication(attempt);
-  const { changes, start, obstacle } = await readPlan(openSession(attempt, facts));
+  const { changes, switched, start, obstacle } = await readPlan(openSession(attempt, facts));
   if (obstacle !== undefined) return { kind: 'failed', reason: obstacle.reason, message: obstacle.message };
   const documents = [
     buildFactsDocument(facts, attempt),
-    ...(await buildDocuments(changes, attempt)),
+    // An undo goes backwards, and must restore the switch before the workloads.
+    ...(await buildDocuments([...changes, ...switched], attempt)),
     ...buildMissingDocuments(start?.missing ?? []),
   ];
   return recordPriorState(documents, attempt);
@@ -157,16 +122,21 @@ async function run(attempt: Attempt): Promise<AttemptResult> {
 }
 
 async function perform(session: Session): Promise<AttemptResult> {
-  const { site, changes, start, obstacle } = await readPlan(session);
+  if (onlySuspends(session.attempt)) {
+    const failures = maySuspend(session) ? await suspendBeforeMove(await session.read(), session) : [];
+    return { kind: 'succeeded', message: [...session.notes, ...failures].join('; ') || 'nothing to suspend' };
+  }
+  const plan = await readPlan(session);
+  const { obstacle } = plan;
   if (obstacle !== undefined) return refusalResult({ reason: obstacle.reason, message: obstacle.message });
   // In an Emergency run, the check before each write leaves out only the StatefulSet that would lose its claims.
-  const checked = session.isEmergency ? [] : changes.filter(({ isNeeded }) => isNeeded);
+  const checked = session.isEmergency ? [] : plan.changes.filter(({ isNeeded }) => isNeeded);
   const admitted = await admitTasks(
     checked.map(({ task }) => task),
     session.attempt,
   );
   if ('kind' in admitted) return admitted;
-  const result = await (start === undefined ? stopWorkloads(site, session) : startWorkloads(start, session));
+  const { result, changes } = await moveWorkloads(plan, session);
   if (result.kind !== 'succeeded' || changes.length > MAX_OBJECTS) return result;
   return {
     ...result,
@@ -175,6 +145,8 @@ async function perform(session: Session): Promise<AttemptResult> {
 }
 
 async function undo(attempt: Attempt): Promise<AttemptResult> {
+  if (onlySuspends(attempt))
+    return { kind: 'skipped', reason: 'NothingToUndo', message: 'Drover does not resume a syncer' };
   const recorded = await loadRecordedState(attempt);
   if (!recorded.ok) return refusalResult({ reason: recorded.reason, message: recorded.message });
   const { task, action } = attempt;
@@ -185,15 +157,16 @@ async function undo(attempt: Attempt): Promise<AttemptResult> {
   }
   const documents = recorded.state?.documents ?? [];
   const options = { bounds: { finalizerWaitMs: FINALIZER_WAIT_MS }, forwardTasks: () => Promise.resolve([]) };
-  if (action.workloads?.operation === 'Stop') return undoObjectTasks(attempt, options);
+  if (action.workloads?.operation === 'Stop')
+    return withSyncersAsked(await undoObjectTasks(attempt, options), attempt);
   return withoutDrillClaims(
     attempt,
     () => Promise.resolve(documents),
     async () => {
       // The wait below replaces the usual one, which knows neither Jobs nor blocked StatefulSets.
-      const result = await undoObjectTasks(
-        { ...attempt, task: { ...task, workloadWaitMs: undefined } },
-        options,
+      const result = await withSyncersAsked(
+        await undoObjectTasks({ ...attempt, task: { ...task, workloadWaitMs: undefined } }, options),
+        attempt,
       );
       if (result.kind !== 'succeeded' && result.kind !== 'skipped') return result;
       return task.forward?.ranIn === undefined
@@ -201,6 +174,18 @@ async function undo(attempt: Attempt): Promise<AttemptResult> {
         : result;
     },
   );
+}
+
+/** Only Git can deploy or remove what a restored switch stands for. */
+async function withSyncersAsked(result: AttemptResult, attempt: Attempt): Promise<AttemptResult> {
+  if (attempt.action.workloads?.switch === undefined || result.kind !== 'succeeded') return result;
+  const session = openSession(attempt, { covered: [] });
+  try {
+    await askSyncers(await session.read(), session);
+    return result;
+  } catch (error) {
+    return objectErrorToResult(error, undefined, attempt, 'Done');
+  }
 }
 
 /** Waits for the pods and Jobs of what was stopped before the action, and is stopped again. */
@@ -211,13 +196,15 @@ async function awaitUndoneStart(
   const session = openSession(attempt, { covered: [] });
   const awaitPods = createPodWaiter(session);
   const recorded = new Set(documents.flatMap(({ object }) => (object === null ? [] : formatName(object))));
+  // What the switch has deployed has no record of a stopped state.
+  const wasStandby = documents.some(({ object }) => object !== null && isStandbySwitch(object, session.scope));
   try {
     for (let site = await session.read(); ;) {
       const stopped = new Set(
         planStop(site).flatMap(({ object, isNeeded }) => (isNeeded ? [] : formatName(object))),
       );
       const isAwaited = ({ owner }: Site['pods' | 'jobs'][number]): boolean =>
-        recorded.has(formatName(owner)) && stopped.has(formatName(owner));
+        recorded.has(formatName(owner)) && (wasStandby || stopped.has(formatName(owner)));
       const [pods, jobs] = [site.pods.filter(isAwaited), site.jobs.filter(isAwaited)];
       if (pods.length + jobs.length === 0) return undefined;
       const next = await awaitPods(site, pods, jobs);
