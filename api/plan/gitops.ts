@@ -13,8 +13,10 @@ export type SyncerKind = keyof typeof SYNCER_TYPES;
 /** CloudNativePG's database, whose role Git may declare. */
 export const DATABASE_TYPE = { apiVersion: 'postgresql.cnpg.io/v1', kind: 'Cluster' };
 
-const SYNCER_ENTRY = /^[a-z0-9][a-z0-9-]*\/(Kustomization|HelmRelease|Application|ApplicationSet)\/[a-z0-9][a-z0-9.-]*$/;
-const SYNCER_RULE = 'must be namespace/Kind/name of a Kustomization, HelmRelease, Application or ApplicationSet';
+const SYNCER_ENTRY =
+  /^[a-z0-9][a-z0-9-]*\/(Kustomization|HelmRelease|Application|ApplicationSet)\/[a-z0-9][a-z0-9.-]*$/;
+const SYNCER_RULE =
+  'must be namespace/Kind/name of a Kustomization, HelmRelease, Application or ApplicationSet';
 
 export const gitOpsSchema = z
   .object({
@@ -71,10 +73,16 @@ export const joinPointer = (path: readonly string[]): string =>
   path.map((name) => `/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
 
 /** The lines for Git of some gaps, each block once, for a terminal. Both sites usually have the same. */
-export function formatGitLines(gaps: readonly { lines?: string | undefined; site?: string | undefined }[]): string[] {
+export function formatGitLines(
+  gaps: readonly { lines?: string | undefined; site?: string | undefined }[],
+): string[] {
   const blocks = new Set(gaps.flatMap(({ lines }) => lines ?? []));
   return [...blocks].flatMap((block) => {
     const sites = new Set(gaps.flatMap(({ lines, site }) => (lines === block ? (site ?? []) : [])));
-    return ['', `# Add to Git${sites.size === 0 ? '' : ` for ${[...sites].join(' and ')}`}:`, ...block.split('\n')];
+    return [
+      '',
+      `# Add to Git${sites.size === 0 ? '' : ` for ${[...sites].join(' and ')}`}:`,
+      ...block.split('\n'),
+    ];
   });
 }

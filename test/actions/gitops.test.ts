@@ -20,7 +20,11 @@ beforeAll(async () => {
 afterAll(() => Promise.all([removeCrds(), stack.close()]));
 
 const apply = (object: KubeObject, fieldManager: string, marks = {}) =>
-  stack.kube.patch(keyOf(object), { ...object, metadata: { ...object.metadata, ...marks } }, { kind: 'apply', fieldManager });
+  stack.kube.patch(
+    keyOf(object),
+    { ...object, metadata: { ...object.metadata, ...marks } },
+    { kind: 'apply', fieldManager },
+  );
 
 describe.concurrent('a hand-written plan [S19.8]', () => {
   const kustomization = (name: string, spec: object) => ({
@@ -30,12 +34,19 @@ describe.concurrent('a hand-written plan [S19.8]', () => {
   });
   const applyBy = (name: string, object: KubeObject) =>
     apply(object, 'kustomize-controller', {
-      labels: { 'kustomize.toolkit.fluxcd.io/name': name, 'kustomize.toolkit.fluxcd.io/namespace': stack.namespace },
+      labels: {
+        'kustomize.toolkit.fluxcd.io/name': name,
+        'kustomize.toolkit.fluxcd.io/namespace': stack.namespace,
+      },
     });
   const suspend = (name: string) => ({
     name: `suspend-${name}`,
     type: 'KubernetesResource',
-    resource: { operation: 'Patch', readBack: false, manifest: JSON.stringify(kustomization(name, { suspend: true })) },
+    resource: {
+      operation: 'Patch',
+      readBack: false,
+      manifest: JSON.stringify(kustomization(name, { suspend: true })),
+    },
   });
 
   it.for([
@@ -55,7 +66,9 @@ describe.concurrent('a hand-written plan [S19.8]', () => {
     await stack.simplePlan(name, actions, { plan: { readiness: undefined } });
     const { status } = await stack.ended(await stack.execute(name));
     expect(status, status.message).toMatchObject(
-      refusal === undefined ? { phase: 'Succeeded' } : { reason: 'PlanNotReady', message: expect.stringContaining(refusal) },
+      refusal === undefined
+        ? { phase: 'Succeeded' }
+        : { reason: 'PlanNotReady', message: expect.stringContaining(refusal) },
     );
   });
 });
@@ -70,17 +83,29 @@ describe.concurrent('with Argo CD', () => {
     const set = await stack.create({ ...SYNCER_TYPES.ApplicationSet, metadata, spec: {} });
     const application = {
       ...SYNCER_TYPES.Application,
-      metadata: { ...metadata, ownerReferences: [{ ...SYNCER_TYPES.ApplicationSet, name: metadata.name, uid: set.metadata.uid }] },
+      metadata: {
+        ...metadata,
+        ownerReferences: [{ ...SYNCER_TYPES.ApplicationSet, name: metadata.name, uid: set.metadata.uid }],
+      },
       spec: { destination: { name: 'east' }, syncPolicy: { automated } },
     };
     if (automated !== undefined) await stack.create(application);
     const web = workload('Deployment', namespace, 'web', hasCount ? 2 : undefined);
-    const annotations = { 'argocd.argoproj.io/tracking-id': `${metadata.name}:apps/Deployment:${namespace}/web` };
+    const annotations = {
+      'argocd.argoproj.io/tracking-id': `${metadata.name}:apps/Deployment:${namespace}/web`,
+    };
     await apply(web, 'argocd-controller', { annotations });
     const read = (object: KubeObject) => stack.kube.get(keyOf(object));
     const stop = async (runMode: string, gitOps?: object) => {
-      const action = { type: 'Workloads', workloads: { operation: 'Stop', namespaces: [namespace], application: 'shop', gitOps } };
-      const result = await captureAndRun(createActionDriver({ ...env, run: { ...env.run, runMode } }, workloadsHandler, action, { timeoutMs: 120_000 }));
+      const action = {
+        type: 'Workloads',
+        workloads: { operation: 'Stop', namespaces: [namespace], application: 'shop', gitOps },
+      };
+      const result = await captureAndRun(
+        createActionDriver({ ...env, run: { ...env.run, runMode } }, workloadsHandler, action, {
+          timeoutMs: 120_000,
+        }),
+      );
       return { result, replicas: (await read(web)).spec.replicas };
     };
     return { name: metadata.name, application, set, web, read, stop };
@@ -89,21 +114,28 @@ describe.concurrent('with Argo CD', () => {
   it('an Emergency run turns automated sync off, and keeps the ApplicationSet from turning it on [S19.1] [S19.6]', async (test) => {
     const { name, application, set, read, stop } = await deploy(test, { selfHeal: true });
     test.expect(await stop('Emergency')).toMatchObject({ result: { kind: 'succeeded' }, replicas: 0 });
-    test.expect((await read(application)).spec.syncPolicy.automated).toEqual({ selfHeal: true, enabled: false });
-    test.expect((await read(set)).spec.ignoreApplicationDifferences).toEqual([
-      { name, jsonPointers: ['/spec/syncPolicy/automated/enabled'] },
-    ]);
+    test
+      .expect((await read(application)).spec.syncPolicy.automated)
+      .toEqual({ selfHeal: true, enabled: false });
+    test
+      .expect((await read(set)).spec.ignoreApplicationDifferences)
+      .toEqual([{ name, jsonPointers: ['/spec/syncPolicy/automated/enabled'] }]);
   });
 
-  it.for([true, false])('automated sync that is off stays untouched, with counts in Git: %s [S19.6]', async (hasCount, test) => {
-    const { application, set, read, stop } = await deploy(test, { enabled: false, prune: true }, hasCount);
-    test.expect(await stop('Emergency')).toMatchObject({ result: { kind: 'succeeded' }, replicas: 0 });
-    for (const object of [application, set]) test.expect((await read(object)).metadata.generation).toBe(1);
-  });
+  it.for([true, false])(
+    'automated sync that is off stays untouched, with counts in Git: %s [S19.6]',
+    async (hasCount, test) => {
+      const { application, set, read, stop } = await deploy(test, { enabled: false, prune: true }, hasCount);
+      test.expect(await stop('Emergency')).toMatchObject({ result: { kind: 'succeeded' }, replicas: 0 });
+      for (const object of [application, set]) test.expect((await read(object)).metadata.generation).toBe(1);
+    },
+  );
 
-  it("a Stop fails after its work if a hub would undo it, unless the user has stated otherwise [S19.6]", async (test) => {
+  it('a Stop fails after its work if a hub would undo it, unless the user has stated otherwise [S19.6]', async (test) => {
     const [hub, stated] = await Promise.all([deploy(test, undefined), deploy(test, undefined)]);
-    test.expect(await hub.stop('Emergency')).toMatchObject({ result: { reason: 'Contested', effect: 'Done' }, replicas: 0 });
+    test
+      .expect(await hub.stop('Emergency'))
+      .toMatchObject({ result: { reason: 'Contested', effect: 'Done' }, replicas: 0 });
     const { result } = await stated.stop('Emergency', { uncontested: [`Application/${stated.name}`] });
     test.expect(result.kind).toBe('succeeded');
   });
@@ -115,8 +147,16 @@ describe.concurrent('with Argo CD', () => {
     await poll(async () => (await read(application)).metadata.annotations?.[REFRESH]);
     const { annotations } = (await read(web)).metadata;
     const synced = { ...web, metadata: { ...web.metadata, annotations } };
-    await stack.kube.patch(keyOf(web), synced, { kind: 'apply', force: true, fieldManager: 'argocd-controller' });
-    await stack.kube.patch(keyOf(application), { metadata: { annotations: { [REFRESH]: null } } }, { kind: 'merge' });
+    await stack.kube.patch(keyOf(web), synced, {
+      kind: 'apply',
+      force: true,
+      fieldManager: 'argocd-controller',
+    });
+    await stack.kube.patch(
+      keyOf(application),
+      { metadata: { annotations: { [REFRESH]: null } } },
+      { kind: 'merge' },
+    );
     test.expect((await stopping).result).toMatchObject({ kind: 'failed', reason: 'Contested' });
     test.expect((await read(application)).metadata.generation).toBe(1);
   });

@@ -4,7 +4,15 @@ import { API_VERSION } from '../../api/core/group.js';
 import { keyOf } from '../../kube/client.js';
 import { condition, poll, type Stack } from '../support/stack.js';
 import { deployApplication, deployment, MERGE, type Setup } from './flux/application.js';
-import { FLUX_DIR, FLUX_NAMESPACE, SITE_NAMES, SOURCE, startFlux, type Flux, type SiteName } from './flux/index.js';
+import {
+  FLUX_DIR,
+  FLUX_NAMESPACE,
+  SITE_NAMES,
+  SOURCE,
+  startFlux,
+  type Flux,
+  type SiteName,
+} from './flux/index.js';
 import { approveToEnd, cronJob, startSites, type Sites } from './support.js';
 
 let sites: Sites;
@@ -28,14 +36,31 @@ async function deploy(setup: Setup) {
   return deployed;
 }
 
-const counted = (app: string, site: SiteName, release: number) => [deployment(app, 'web', release, site === 'site-a' ? 2 : 0)];
+const counted = (app: string, site: SiteName, release: number) => [
+  deployment(app, 'web', release, site === 'site-a' ? 2 : 0),
+];
 
-const role = (app: string, namespace = FLUX_NAMESPACE) => ({ apiVersion: 'v1', kind: 'ConfigMap', namespace, name: `${app}-role` });
+const role = (app: string, namespace = FLUX_NAMESPACE) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  namespace,
+  name: `${app}-role`,
+});
 
-const withSwitch = (render: Setup['render'], namespaceOf = (_app: string) => FLUX_NAMESPACE, more = (_app: string) => ({})): Setup => ({
+const withSwitch = (
+  render: Setup['render'],
+  namespaceOf = (_app: string) => FLUX_NAMESPACE,
+  more = (_app: string) => ({}),
+): Setup => ({
   render,
-  syncer: (app) => (namespaceOf(app) === FLUX_NAMESPACE ? { postBuild: { substituteFrom: [{ kind: 'ConfigMap', name: role(app).name }] } } : {}),
-  spec: (app) => ({ switch: { ...role(app, namespaceOf(app)), field: '/data/replicas', active: '2', standby: '0' }, ...more(app) }),
+  syncer: (app) =>
+    namespaceOf(app) === FLUX_NAMESPACE
+      ? { postBuild: { substituteFrom: [{ kind: 'ConfigMap', name: role(app).name }] } }
+      : {},
+  spec: (app) => ({
+    switch: { ...role(app, namespaceOf(app)), field: '/data/replicas', active: '2', standby: '0' },
+    ...more(app),
+  }),
   local(app, site) {
     const { name, namespace, ...type } = role(app, namespaceOf(app));
     return [{ ...type, metadata: { name, namespace }, data: { replicas: site === 'site-a' ? '2' : '0' } }];
@@ -68,11 +93,19 @@ async function deployChart() {
         interval: '1h',
         chart: { spec: { chart: './chart', sourceRef: { ...SOURCE, namespace: FLUX_NAMESPACE } } },
         values: { release },
-        valuesFrom: [{ kind: 'ConfigMap', name: role(app).name, valuesKey: 'replicas', targetPath: 'replicas' }],
+        valuesFrom: [
+          { kind: 'ConfigMap', name: role(app).name, valuesKey: 'replicas', targetPath: 'replicas' },
+        ],
       },
     },
   ];
-  return deploy(withSwitch(render, (app) => app, (app) => ({ gitOps: { syncers: [`${app}/HelmRelease/web`] } })));
+  return deploy(
+    withSwitch(
+      render,
+      (app) => app,
+      (app) => ({ gitOps: { syncers: [`${app}/HelmRelease/web`] } }),
+    ),
+  );
 }
 
 async function withoutSiteA(during: () => Promise<unknown>): Promise<void> {
@@ -86,76 +119,95 @@ async function withoutSiteA(during: () => Promise<unknown>): Promise<void> {
   }
 }
 
-it('serves the current release on one site through two failovers, in both ways, and suspends nothing [S19.3] [S19.5] [S19.7]', TIMEOUT, async () => {
-  const all = await Promise.all([deploy(IGNORING), deploy(SWITCHING), ...(FLUX_DIR === undefined ? [] : [deployChart()])]);
-  const each = (step: (one: (typeof all)[number]) => Promise<unknown>) => Promise.all(all.map(step));
-  const [ignoring] = all;
-  await ignoring.awaitReason('HasGaps');
-  expect((await ignoring.end('site-b')).status.reason).toBe('PlanNotReady');
-  await ignoring.commitSyncer(await ignoring.readLines('site-b'));
-  await each(async (one) => {
-    await one.release(2);
-    await one.expectSites({ 'site-a': 'web:2×2', 'site-b': 'web:2×0' });
-    await poll(
-      () => sites.cli('ready', 'shop-to-site-b', '--now', '-n', one.stack.namespace),
-      ({ code }) => code === 0,
-      60_000,
+it(
+  'serves the current release on one site through two failovers, in both ways, and suspends nothing [S19.3] [S19.5] [S19.7]',
+  TIMEOUT,
+  async () => {
+    const all = await Promise.all([
+      deploy(IGNORING),
+      deploy(SWITCHING),
+      ...(FLUX_DIR === undefined ? [] : [deployChart()]),
+    ]);
+    const each = (step: (one: (typeof all)[number]) => Promise<unknown>) => Promise.all(all.map(step));
+    const [ignoring] = all;
+    await ignoring.awaitReason('HasGaps');
+    expect((await ignoring.end('site-b')).status.reason).toBe('PlanNotReady');
+    await ignoring.commitSyncer(await ignoring.readLines('site-b'));
+    await each(async (one) => {
+      await one.release(2);
+      await one.expectSites({ 'site-a': 'web:2×2', 'site-b': 'web:2×0' });
+      await poll(
+        () => sites.cli('ready', 'shop-to-site-b', '--now', '-n', one.stack.namespace),
+        ({ code }) => code === 0,
+        60_000,
+      );
+    });
+
+    await withoutSiteA(() =>
+      each(async (one) => {
+        await one.run('site-b', EMERGENCY);
+        await one.expectSites({ 'site-b': 'web:2×2' });
+        for (const release of [3, 4]) {
+          await one.release(release);
+          await one.expectSites({ 'site-b': `web:${release}×2` });
+        }
+      }),
     );
-  });
+    await each(async (one) => {
+      await one.expectSites({ 'site-a': 'web:4×0', 'site-b': 'web:4×2' });
+      await one.awaitReason('ChecksPassed');
+      await one.run('site-a');
+      await one.expectSites({ 'site-a': 'web:4×2', 'site-b': 'web:4×0' });
+      await one.release(5);
+      await one.expectSites({ 'site-a': 'web:5×2', 'site-b': 'web:5×0' });
+      const second = await one.run('site-b');
+      await one.expectSites({ 'site-a': 'web:5×0', 'site-b': 'web:5×2' });
+      const revert = await one.stack.ended(await one.stack.revert(second));
+      expect(revert.status.phase, revert.status.message).toBe('Succeeded');
+      await one.expectSites({ 'site-a': 'web:5×2', 'site-b': 'web:5×0' });
+      for (const site of SITE_NAMES) expect(await one.listSuspended(site)).toEqual([]);
+    });
+  },
+);
 
-  await withoutSiteA(() =>
-    each(async (one) => {
+it(
+  'suspends a contesting syncer and the parent that would resume it, also in an owed Stop [S19.4] [S19.6]',
+  TIMEOUT,
+  async () => {
+    const one = await deploy({
+      render: counted,
+      syncer: () => ({ suspend: false }),
+      spec: (app) => ({
+        gitOps: { syncers: [app, `${app}-root`].map((name) => `${FLUX_NAMESPACE}/Kustomization/${name}`) },
+      }),
+    });
+    await one.awaitReason('HasGaps');
+    await withoutSiteA(async () => {
       await one.run('site-b', EMERGENCY);
-      await one.expectSites({ 'site-b': 'web:2×2' });
-      for (const release of [3, 4]) {
-        await one.release(release);
-        await one.expectSites({ 'site-b': `web:${release}×2` });
-      }
-    }),
-  );
-  await each(async (one) => {
-    await one.expectSites({ 'site-a': 'web:4×0', 'site-b': 'web:4×2' });
-    await one.awaitReason('ChecksPassed');
+      await one.release(2);
+      await one.expectSites({ 'site-b': 'web:1×2' });
+      expect(await one.listSuspended('site-b')).toEqual([one.parent, one.app]);
+      await one.awaitReason('GitOpsSuspended');
+    });
+    await poll(async () => (await one.listSuspended('site-a')).length === 2);
+    const refused = await poll(
+      () => one.end('site-a'),
+      ({ status }) => status.reason === 'PlanNotReady',
+    );
+    expect(refused.status.message).toContain(
+      `site-a: an Emergency run has suspended ${FLUX_NAMESPACE}/Kustomization/${one.app},`,
+    );
+
+    await one.commitSyncer(await one.readLines('site-a'));
+    for (const site of SITE_NAMES) {
+      await flux.awaitSource(site);
+      await flux.clients[site].patch(one.syncerKey(one.parent), { spec: { suspend: false } }, MERGE);
+    }
+    await one.expectSites({ 'site-a': 'web:2×0', 'site-b': 'web:2×2' });
     await one.run('site-a');
-    await one.expectSites({ 'site-a': 'web:4×2', 'site-b': 'web:4×0' });
-    await one.release(5);
-    await one.expectSites({ 'site-a': 'web:5×2', 'site-b': 'web:5×0' });
-    const second = await one.run('site-b');
-    await one.expectSites({ 'site-a': 'web:5×0', 'site-b': 'web:5×2' });
-    const revert = await one.stack.ended(await one.stack.revert(second));
-    expect(revert.status.phase, revert.status.message).toBe('Succeeded');
-    await one.expectSites({ 'site-a': 'web:5×2', 'site-b': 'web:5×0' });
-    for (const site of SITE_NAMES) expect(await one.listSuspended(site)).toEqual([]);
-  });
-});
-
-it('suspends a contesting syncer and the parent that would resume it, also in an owed Stop [S19.4] [S19.6]', TIMEOUT, async () => {
-  const one = await deploy({
-    render: counted,
-    syncer: () => ({ suspend: false }),
-    spec: (app) => ({ gitOps: { syncers: [app, `${app}-root`].map((name) => `${FLUX_NAMESPACE}/Kustomization/${name}`) } }),
-  });
-  await one.awaitReason('HasGaps');
-  await withoutSiteA(async () => {
-    await one.run('site-b', EMERGENCY);
-    await one.release(2);
-    await one.expectSites({ 'site-b': 'web:1×2' });
-    expect(await one.listSuspended('site-b')).toEqual([one.parent, one.app]);
-    await one.awaitReason('GitOpsSuspended');
-  });
-  await poll(async () => (await one.listSuspended('site-a')).length === 2);
-  const refused = await poll(() => one.end('site-a'), ({ status }) => status.reason === 'PlanNotReady');
-  expect(refused.status.message).toContain(`site-a: an Emergency run has suspended ${FLUX_NAMESPACE}/Kustomization/${one.app},`);
-
-  await one.commitSyncer(await one.readLines('site-a'));
-  for (const site of SITE_NAMES) {
-    await flux.awaitSource(site);
-    await flux.clients[site].patch(one.syncerKey(one.parent), { spec: { suspend: false } }, MERGE);
-  }
-  await one.expectSites({ 'site-a': 'web:2×0', 'site-b': 'web:2×2' });
-  await one.run('site-a');
-  await one.expectSites({ 'site-a': 'web:2×2', 'site-b': 'web:2×0' });
-});
+    await one.expectSites({ 'site-a': 'web:2×2', 'site-b': 'web:2×0' });
+  },
+);
 
 describe.concurrent('a move', TIMEOUT, () => {
   const database = (app: string, primary: string) => ({
@@ -171,7 +223,9 @@ describe.concurrent('a move', TIMEOUT, () => {
     await sites.cli('ready', 'shop-to-site-b', '--now', '-n', one.stack.namespace);
   }
 
-  it('keeps the role and the weight that a person sets at its Approvals [S19.2] [S19.6]', async ({ expect }) => {
+  it('keeps the role and the weight that a person sets at its Approvals [S19.2] [S19.6]', async ({
+    expect,
+  }) => {
     const WEIGHT = 'external-dns.alpha.kubernetes.io/aws-weight';
     const ingress = (app: string, weight: string) => ({
       apiVersion: 'networking.k8s.io/v1',
@@ -180,15 +234,22 @@ describe.concurrent('a move', TIMEOUT, () => {
       spec: { defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
     });
     const one = await deploy({
-      render: (app, site, release) => [uncounted(app, release), database(app, 'db-a'), ingress(app, site === 'site-a' ? '100' : '0')],
+      render: (app, site, release) => [
+        uncounted(app, release),
+        database(app, 'db-a'),
+        ingress(app, site === 'site-a' ? '100' : '0'),
+      ],
       spec: () => ({ data: [{ name: 'db', covers: ['Cluster/db'] }], traffic: undefined }),
     });
     await park(one);
     const { stack, app } = one;
-    expect((await one.end('site-b')).status.message).toMatch(/Cluster\/db \/spec\/replica\/primary, .*aws-weight/);
+    expect((await one.end('site-b')).status.message).toMatch(
+      /Cluster\/db \/spec\/replica\/primary, .*aws-weight/,
+    );
     const run = await stack.execute('shop-to-site-b', EMERGENCY);
     await stack.until(run, ({ status }) => status?.waitingFor === 'Approval');
-    for (const object of [database(app, 'db-b'), ingress(app, '100')]) await sites.b.patch(keyOf(object), object, MERGE);
+    for (const object of [database(app, 'db-b'), ingress(app, '100')])
+      await sites.b.patch(keyOf(object), object, MERGE);
     await flux.reconcile('site-b', app);
     expect((await approveToEnd(stack, run)).status.phase).toBe('Succeeded');
     await one.expectSites({ 'site-a': 'web:1×0', 'site-b': 'web:1×1' });
@@ -204,18 +265,37 @@ describe.concurrent('a move', TIMEOUT, () => {
       target: { kubeconfigSecretRef: { name: '{{ .params.to }}' } },
       resource: {
         operation: 'Patch',
-        manifest: JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: app, name: 'db' }, data: { primary: '{{ .params.to }}' } }),
+        manifest: JSON.stringify({
+          apiVersion: 'v1',
+          kind: 'ConfigMap',
+          metadata: { namespace: app, name: 'db' },
+          data: { primary: '{{ .params.to }}' },
+        }),
       },
     });
-    const config = (app: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: app, name: 'db' }, data: { primary: 'site-a' } });
+    const config = (app: string) => ({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { namespace: app, name: 'db' },
+      data: { primary: 'site-a' },
+    });
     const parameters = [{ name: 'from' }, { name: 'to' }];
     const one = await deploy({
       render: (app, _, release) => [uncounted(app, release), config(app)],
       spec: () => ({ data: [{ name: 'db', covers: ['StatefulSet/db'], workflowRef: { name: 'promote' } }] }),
-      workflows: (app) => [{ apiVersion: API_VERSION, kind: 'DRWorkflow', metadata: { name: 'promote' }, spec: { parameters, actions: [promote(app)] } }],
+      workflows: (app) => [
+        {
+          apiVersion: API_VERSION,
+          kind: 'DRWorkflow',
+          metadata: { name: 'promote' },
+          spec: { parameters, actions: [promote(app)] },
+        },
+      ],
     });
     await park(one);
-    expect((await one.end('site-b')).status.message).toMatch(/would fail with Contested: .* paths: \[\/data\/primary\]/);
+    expect((await one.end('site-b')).status.message).toMatch(
+      /would fail with Contested: .* paths: \[\/data\/primary\]/,
+    );
     await one.run('site-b', EMERGENCY);
     await one.expectSites({ 'site-b': 'web:1×1' });
     expect((await sites.b.get(keyOf(config(one.app)))).data.primary).toBe('site-b');
@@ -229,24 +309,36 @@ describe.concurrent('a move', TIMEOUT, () => {
     expect((await sites.b.get(keyOf(config(one.app)))).data.primary).toBe('site-b');
   });
 
-  it('finds a count that does not follow the switch, before the traffic moves [S19.5] [S19.7]', async ({ expect }) => {
+  it('finds a count that does not follow the switch, before the traffic moves [S19.5] [S19.7]', async ({
+    expect,
+  }) => {
     const one = await deploy(
-      withSwitch((app, site, release) => [deployment(app, 'mail', release, site === 'site-a' ? 1 : 0), deployment(app, 'web', release, FOLLOWS)]),
+      withSwitch((app, site, release) => [
+        deployment(app, 'mail', release, site === 'site-a' ? 1 : 0),
+        deployment(app, 'web', release, FOLLOWS),
+      ]),
     );
     await one.awaitReason('ChecksPassed');
     const { status } = await one.end('site-b');
-    expect(status).toMatchObject({ phase: 'Failed', message: expect.stringContaining('Deployment/mail /spec/replicas') });
+    expect(status).toMatchObject({
+      phase: 'Failed',
+      message: expect.stringContaining('Deployment/mail /spec/replicas'),
+    });
     expect(await one.listSuspended('site-a')).toEqual([]);
     await one.run('site-b', EMERGENCY);
     await one.expectSites({ 'site-a': 'mail:1×0 web:1×0', 'site-b': 'mail:1×1 web:1×2' });
     for (const site of SITE_NAMES) expect(await one.listSuspended(site)).toEqual([one.app]);
   });
 
-  it('is refused if the syncer of its destination is suspended, but not if that of its source is [S19.4]', async ({ expect }) => {
+  it('is refused if the syncer of its destination is suspended, but not if that of its source is [S19.4]', async ({
+    expect,
+  }) => {
     const one = await deploy({ render: (app, _, release) => [uncounted(app, release)] });
     await park(one);
     await sites.b.patch(one.syncerKey(), { spec: { suspend: true } }, MERGE);
-    expect((await one.end('site-b')).status.message).toContain('is suspended, so this site may lack the current release');
+    expect((await one.end('site-b')).status.message).toContain(
+      'is suspended, so this site may lack the current release',
+    );
     await sites.b.patch(one.syncerKey(), { spec: { suspend: false } }, MERGE);
     await sites.a.patch(one.syncerKey(), { spec: { suspend: true } }, MERGE);
     await one.run('site-b');
@@ -254,7 +346,9 @@ describe.concurrent('a move', TIMEOUT, () => {
     await one.expectSites({ 'site-a': 'web:1×0', 'site-b': 'web:1×1' });
   });
 
-  it("keeps KEDA running at a site that Git parks with KEDA's annotation [S19.2] [S19.3]", async ({ expect }) => {
+  it("keeps KEDA running at a site that Git parks with KEDA's annotation [S19.2] [S19.3]", async ({
+    expect,
+  }) => {
     const scaler = (app: string, annotations = {}) => ({
       apiVersion: 'keda.sh/v1alpha1',
       kind: 'ScaledObject',
@@ -265,7 +359,10 @@ describe.concurrent('a move', TIMEOUT, () => {
     const one = await deploy({
       render: (app, site, release) => {
         const object = scaler(app, site === 'site-b' ? { [PARKED]: '0' } : {});
-        return [uncounted(app, release), { ...object, spec: { ...object.spec, maxReplicaCount: release + 5 } }];
+        return [
+          uncounted(app, release),
+          { ...object, spec: { ...object.spec, maxReplicaCount: release + 5 } },
+        ];
       },
     });
     await park(one);
@@ -275,7 +372,10 @@ describe.concurrent('a move', TIMEOUT, () => {
     await one.run('site-b');
     await one.release(2);
     await one.expectSites({ 'site-a': 'web:2×0', 'site-b': 'web:2×1' });
-    const live = await poll(() => sites.b.get(keyOf(scaler(one.app))), ({ spec }) => spec.maxReplicaCount === 7);
+    const live = await poll(
+      () => sites.b.get(keyOf(scaler(one.app))),
+      ({ spec }) => spec.maxReplicaCount === 7,
+    );
     expect(live.metadata.annotations).not.toHaveProperty([PARKED]);
   });
 });

@@ -9,16 +9,26 @@ import { surveySyncers } from './gaps.js';
 import { createSyncerFinder } from './syncers.js';
 
 const REPLICAS = ['spec', 'replicas'];
-const owner = (manager: string, operation = 'Apply') => ({ manager, operation, fieldsV1: { 'f:spec': { 'f:replicas': {} } } });
+const owner = (manager: string, operation = 'Apply') => ({
+  manager,
+  operation,
+  fieldsV1: { 'f:spec': { 'f:replicas': {} } },
+});
 const web = (metadata: object) => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { namespace: 'shop', name: 'web', ...metadata },
   spec: { replicas: 0 },
 });
-const labelsOf = (group: string) => ({ [`${group}.toolkit.fluxcd.io/name`]: 'shop', [`${group}.toolkit.fluxcd.io/namespace`]: 'cd' });
+const labelsOf = (group: string) => ({
+  [`${group}.toolkit.fluxcd.io/name`]: 'shop',
+  [`${group}.toolkit.fluxcd.io/namespace`]: 'cd',
+});
 const TRACKED = { 'argocd.argoproj.io/tracking-id': 'shop:apps/Deployment:shop/web' };
-const OF_FLUX = web({ labels: { ...labelsOf('kustomize'), tier: 'front' }, managedFields: [owner('kustomize-controller')] });
+const OF_FLUX = web({
+  labels: { ...labelsOf('kustomize'), tier: 'front' },
+  managedFields: [owner('kustomize-controller')],
+});
 const OF_HELM = web({ labels: labelsOf('helm'), managedFields: [owner('helm-controller')] });
 const OF_ARGO = web({ annotations: TRACKED, managedFields: [owner('argocd-controller')] });
 
@@ -41,9 +51,17 @@ function openFinder(objects: KubeObject[]) {
 }
 
 const survey = async (object: KubeObject, syncers: KubeObject[], more = {}) =>
-  (await surveySyncers([object], [{ object, path: REPLICAS }], { finder: openFinder(syncers), now: 0, ...more })).gaps;
-const listReasons = async (...args: Parameters<typeof survey>) => (await survey(...args)).map(({ reason }) => reason);
-const isContested = async (...args: Parameters<typeof survey>) => (await listReasons(...args)).includes('Contested');
+  (
+    await surveySyncers([object], [{ object, path: REPLICAS }], {
+      finder: openFinder(syncers),
+      now: 0,
+      ...more,
+    })
+  ).gaps;
+const listReasons = async (...args: Parameters<typeof survey>) =>
+  (await survey(...args)).map(({ reason }) => reason);
+const isContested = async (...args: Parameters<typeof survey>) =>
+  (await listReasons(...args)).includes('Contested');
 
 describe('an ignore rule [S19.2]', () => {
   it.each([
@@ -97,7 +115,10 @@ describe('what Git declares', () => {
   it("is Argo CD's last applied manifest, although it owns a default or has lost the field [S19.2]", async () => {
     const applied = (spec: object, manager: string) =>
       web({
-        annotations: { ...TRACKED, 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify({ spec }) },
+        annotations: {
+          ...TRACKED,
+          'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify({ spec }),
+        },
         managedFields: [owner(manager, 'Update')],
       });
     const application = [syncer('Application', { syncPolicy: AUTOMATED })];
@@ -120,21 +141,46 @@ describe('what Git declares', () => {
     [OF_ARGO, 'Application/shop'],
     [OF_FLUX, 'cd/Kustomization/shop'],
     [web({ managedFields: [owner('configsync.gke.io')] }), 'FieldManager/configsync.gke.io'],
-  ])('is contested by a syncer that cannot be seen, until the user states otherwise [S19.1]', async (object, subject) => {
-    expect(await survey(object, [])).toMatchObject([{ reason: 'Contested', subject }]);
-    expect(await survey(object, [], { gitOps: { uncontested: [subject] } })).toEqual([]);
-    expect(await survey({ ...object, metadata: { ...object.metadata, managedFields: [] } }, [])).toEqual([]);
-  });
+  ])(
+    'is contested by a syncer that cannot be seen, until the user states otherwise [S19.1]',
+    async (object, subject) => {
+      expect(await survey(object, [])).toMatchObject([{ reason: 'Contested', subject }]);
+      expect(await survey(object, [], { gitOps: { uncontested: [subject] } })).toEqual([]);
+      expect(await survey({ ...object, metadata: { ...object.metadata, managedFields: [] } }, [])).toEqual(
+        [],
+      );
+    },
+  );
 
   it('includes the items of lists and the keys of a selector [S19.2]', async () => {
     const fieldsV1 = { 'f:spec': { 'f:selector': {}, 'f:env': { 'k:{"name":"ROLE"}': { 'f:value': {} } } } };
-    const spec = (value: string) => ({ selector: { site: value }, env: [{ name: 'OWN', value }, { name: 'ROLE', value }] });
-    const live = { ...web({ labels: labelsOf('kustomize'), managedFields: [{ manager: 'kustomize-controller', fieldsV1 }] }), spec: spec('a') };
-    const find = async (value: string) => {
-      const fields = listChangedFields({ operation: 'Apply', object: { ...web({}), spec: spec(value) } }, live);
-      return (await findContests(fields, { finder: openFinder([]) })).flatMap((one) => one.fields.map(formatField));
+    const spec = (value: string) => ({
+      selector: { site: value },
+      env: [
+        { name: 'OWN', value },
+        { name: 'ROLE', value },
+      ],
+    });
+    const live = {
+      ...web({
+        labels: labelsOf('kustomize'),
+        managedFields: [{ manager: 'kustomize-controller', fieldsV1 }],
+      }),
+      spec: spec('a'),
     };
-    expect(await find('b')).toEqual(['shop/Deployment/web /spec/selector/site', 'shop/Deployment/web /spec/env/1/value']);
+    const find = async (value: string) => {
+      const fields = listChangedFields(
+        { operation: 'Apply', object: { ...web({}), spec: spec(value) } },
+        live,
+      );
+      return (await findContests(fields, { finder: openFinder([]) })).flatMap((one) =>
+        one.fields.map(formatField),
+      );
+    };
+    expect(await find('b')).toEqual([
+      'shop/Deployment/web /spec/selector/site',
+      'shop/Deployment/web /spec/env/1/value',
+    ]);
     expect(await find('a')).toEqual([]);
   });
 });
@@ -143,9 +189,28 @@ it.each([
   ['Kustomization', { suspend: true }, {}, true],
   ['Kustomization', {}, { conditions: [{ type: 'Ready', status: 'False', reason: 'BuildFailed' }] }, true],
   ['Kustomization', {}, { conditions: [{ type: 'Ready', status: 'Unknown', reason: 'Progressing' }] }, false],
-  ['Kustomization', {}, { conditions: [{ type: 'Ready', status: 'False', reason: 'DependencyNotReady', lastTransitionTime: new Date(0).toISOString() }] }, false],
+  [
+    'Kustomization',
+    {},
+    {
+      conditions: [
+        {
+          type: 'Ready',
+          status: 'False',
+          reason: 'DependencyNotReady',
+          lastTransitionTime: new Date(0).toISOString(),
+        },
+      ],
+    },
+    false,
+  ],
   ['Application', { syncPolicy: AUTOMATED }, { conditions: [{ type: 'ComparisonError' }] }, true],
-  ['Application', { syncPolicy: AUTOMATED }, { operationState: { phase: 'Failed' }, sync: { status: 'Synced' } }, false],
+  [
+    'Application',
+    { syncPolicy: AUTOMATED },
+    { operationState: { phase: 'Failed' }, sync: { status: 'Synced' } },
+    false,
+  ],
   ['Application', { syncPolicy: { automated: { enabled: false } } }, {}, false],
 ] as const)('a %s with %j and %j is stalled: %s [S19.4]', async (kind, spec, status, expected) => {
   const object = web(kind === 'Application' ? { annotations: TRACKED } : { labels: labelsOf('kustomize') });

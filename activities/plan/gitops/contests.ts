@@ -50,7 +50,10 @@ export const formatField = (field: Field): string => {
 };
 
 /** The fields of an existing object to which a task gives another value. */
-export function listChangedFields({ object, operation, patchType, subresource }: ObjectTask, live: KubeObject): Field[] {
+export function listChangedFields(
+  { object, operation, patchType, subresource }: ObjectTask,
+  live: KubeObject,
+): Field[] {
   if (operation === 'Create' || operation === 'Delete' || subresource === 'status') return [];
   return listManifestFields(object, { keepsListItems: operation !== 'Patch' || patchType === 'strategic' })
     .filter((path) => !isDeepStrictEqual(readField(object, path) ?? undefined, readField(live, path)))
@@ -62,7 +65,8 @@ function isInFieldSet(fieldSet: unknown, { object, path }: Field): boolean {
   for (const [depth, name] of path.entries()) {
     if (!isObject(node)) return false;
     const isList = Array.isArray(readField(object, path.slice(0, depth)));
-    if (depth > 0 && Object.keys(node).length === 0) return isList || ATOMIC_MAPS.includes(path[depth - 1] ?? '');
+    if (depth > 0 && Object.keys(node).length === 0)
+      return isList || ATOMIC_MAPS.includes(path[depth - 1] ?? '');
     node = node[isList ? `k:${JSON.stringify({ name })}` : `f:${name}`];
   }
   return node !== undefined;
@@ -127,7 +131,8 @@ export async function withResumingParents(
   // Flux's root applies itself.
   if (children.includes(id)) return [];
   if (object === undefined) return [contest];
-  const path = kind === 'ApplicationSet' ? ['spec', 'ignoreApplicationDifferences'] : findSuspension(kind).path;
+  const path =
+    kind === 'ApplicationSet' ? ['spec', 'ignoreApplicationDifferences'] : findSuspension(kind).path;
   const parents = await findContests([{ object, path }], options);
   const chains = await Promise.all(
     parents

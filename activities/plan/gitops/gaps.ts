@@ -7,7 +7,14 @@ import type { Contest, ContestOptions, Field } from './contests.js';
 import { isIgnored } from './ignore-rules.js';
 import { adviseOnContest, describeContest, renderGitLines } from './lines.js';
 import { listRecordedFields } from './suspend.js';
-import { findStall, findSuspension, isActive, isSuspendedByDrover, isVisible, readAppliedRevision } from './syncers.js';
+import {
+  findStall,
+  findSuspension,
+  isActive,
+  isSuspendedByDrover,
+  isVisible,
+  readAppliedRevision,
+} from './syncers.js';
 import type { SyncerFinder, VisibleSyncer } from './syncers.js';
 
 type Gap = SiteSurvey['gaps'][number];
@@ -22,7 +29,10 @@ export function recallDeclarations(declarations: Declarations = {}): ContestOpti
   return (syncer, field) => {
     const name = formatField(field);
     const known = declarations[syncer.id]?.find((one) => one.field === name);
-    return known !== undefined && (!isActive(syncer) || known.revision === readAppliedRevision(syncer, field.object));
+    return (
+      known !== undefined &&
+      (!isActive(syncer) || known.revision === readAppliedRevision(syncer, field.object))
+    );
   };
 }
 
@@ -48,7 +58,12 @@ function toSuspendedGap(syncer: VisibleSyncer, contest: Contest | undefined): Ga
     path.join() === findSuspension(child.kind ?? '').path.join();
   const recorded = listRecordedFields(syncer);
   const open = recorded.filter((field) => !isOfChild(field) && !isIgnored(syncer, field.object, field.path));
-  const own = { syncer, fields: [...new Map([...open, ...(contest?.fields ?? [])].map((one) => [formatField(one), one])).values()] };
+  const own = {
+    syncer,
+    fields: [
+      ...new Map([...open, ...(contest?.fields ?? [])].map((one) => [formatField(one), one])).values(),
+    ],
+  };
   const child = recorded.find(isOfChild)?.object;
   const { namespace, name } = object.metadata;
   const resume =
@@ -57,12 +72,17 @@ function toSuspendedGap(syncer: VisibleSyncer, contest: Contest | undefined): Ga
       : `flux resume ${kind.toLowerCase()} ${name} -n ${namespace}`;
   const first = [
     own.fields.length > 0 && `${describeContest(own)}, so first ${adviseOnContest(own)}`,
-    child && `it resumes ${describeKey({ kind: child.kind ?? '', ...child.metadata })}, so first change Git for that`,
+    child &&
+      `it resumes ${describeKey({ kind: child.kind ?? '', ...child.metadata })}, so first change Git for that`,
   ];
   return {
     reason: 'GitOpsSuspended',
     subject: id,
-    message: [`an Emergency run has suspended ${id}, so releases do not reach this site`, ...first, `to resume it: ${resume}`]
+    message: [
+      `an Emergency run has suspended ${id}, so releases do not reach this site`,
+      ...first,
+      `to resume it: ${resume}`,
+    ]
       .filter(Boolean)
       .join('; '),
     lines: renderGitLines(own),
@@ -102,5 +122,11 @@ export async function surveySyncers(
       ...(stall === undefined ? [] : [{ reason: 'GitOpsStalled' as const, subject: syncer.id, message }]),
     ];
   });
-  return { gaps, syncers: syncers.filter(isVisible).map(({ id }) => id).sort() };
+  return {
+    gaps,
+    syncers: syncers
+      .filter(isVisible)
+      .map(({ id }) => id)
+      .sort(),
+  };
 }

@@ -11,7 +11,10 @@ import { readPath, type VisibleSyncer } from './syncers.js';
 interface FluxRule {
   paths?: string[];
   target?: Partial<
-    Record<'group' | 'version' | 'kind' | 'name' | 'namespace' | 'labelSelector' | 'annotationSelector', string>
+    Record<
+      'group' | 'version' | 'kind' | 'name' | 'namespace' | 'labelSelector' | 'annotationSelector',
+      string
+    >
   >;
 }
 
@@ -36,7 +39,11 @@ export const listSyncOptions = (application: KubeObject): string[] =>
   readList(application, 'spec', 'syncPolicy', 'syncOptions');
 
 /** @param path has the index of a list item, as a JSON pointer does */
-export function isIgnored({ kind, object: syncer }: VisibleSyncer, object: KubeObject, path: FieldPath): boolean {
+export function isIgnored(
+  { kind, object: syncer }: VisibleSyncer,
+  object: KubeObject,
+  path: FieldPath,
+): boolean {
   const covers = (outer: FieldPath | undefined): boolean =>
     outer !== undefined && outer.length > 0 && isWithinField(path, outer);
   const coversArgo = ({ jsonPointers = [], jqPathExpressions = [] }: ArgoRule): boolean =>
@@ -46,7 +53,8 @@ export function isIgnored({ kind, object: syncer }: VisibleSyncer, object: KubeO
       return (
         isLeftAloneByFlux(object) ||
         readList<FluxRule>(syncer, 'spec', 'ignore').some(
-          ({ paths = [], target }) => paths.map(splitPointer).some(covers) && matchesFluxTarget(target, object),
+          ({ paths = [], target }) =>
+            paths.map(splitPointer).some(covers) && matchesFluxTarget(target, object),
         )
       );
     case 'Application':
@@ -54,7 +62,9 @@ export function isIgnored({ kind, object: syncer }: VisibleSyncer, object: KubeO
       return (
         listSyncOptions(syncer).includes(RESPECT_OPTION) &&
         [
-          ...readList<ArgoRule>(syncer, 'spec', 'ignoreDifferences').filter((rule) => matchesArgoRule(rule, object)),
+          ...readList<ArgoRule>(syncer, 'spec', 'ignoreDifferences').filter((rule) =>
+            matchesArgoRule(rule, object),
+          ),
           readOwnRule(object),
         ].some(coversArgo)
       );
@@ -70,7 +80,9 @@ export function isIgnored({ kind, object: syncer }: VisibleSyncer, object: KubeO
 
 const isLeftAloneByFlux = ({ metadata: { labels, annotations } }: KubeObject): boolean =>
   FLUX_OPT_OUTS.some(([key, value]) =>
-    [labels, annotations].some((marks) => marks?.[`kustomize.toolkit.fluxcd.io/${key}`]?.toLowerCase() === value),
+    [labels, annotations].some(
+      (marks) => marks?.[`kustomize.toolkit.fluxcd.io/${key}`]?.toLowerCase() === value,
+    ),
   );
 
 /** The pattern comes from a cluster, so its backtracking is limited. */
@@ -84,7 +96,10 @@ function matchesWhole(pattern: string, text = ''): boolean {
 }
 
 /** Each field is a regular expression, and an absent one matches everything. */
-function matchesFluxTarget(target: FluxRule['target'], { apiVersion = '', kind, metadata }: KubeObject): boolean {
+function matchesFluxTarget(
+  target: FluxRule['target'],
+  { apiVersion = '', kind, metadata }: KubeObject,
+): boolean {
   const { labelSelector, annotationSelector, ...patterns } = target ?? {};
   const { name, namespace, labels, annotations } = metadata;
   const values = { group: groupOf(apiVersion), version: apiVersion.split('/').at(-1), kind, name, namespace };

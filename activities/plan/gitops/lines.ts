@@ -10,7 +10,10 @@ const MAX_NAMED = 3;
 /** A rule for one of these names no object, so that it also covers the workloads of later releases. */
 const WORKLOAD_FIELD = /^\/spec\/(replicas|suspend)$|autoscaling\.keda\.sh/;
 
-const quote = (text: string): string => (/^[a-zA-Z/][\w./~-]*$/.test(text) && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(text) ? text : JSON.stringify(text));
+const quote = (text: string): string =>
+  /^[a-zA-Z/][\w./~-]*$/.test(text) && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(text)
+    ? text
+    : JSON.stringify(text);
 
 /** The pointers of each target, whose entries are rendered. */
 function groupByTarget(fields: readonly Field[]): [target: string[], pointers: string][] {
@@ -38,7 +41,10 @@ export function renderGitLines({ syncer, fields }: Contest): string | undefined 
       `# ${syncer.id} (Flux 2.9 or later)`,
       'spec:',
       '  ignore:',
-      ...groups.flatMap(([target, paths]) => [`    - target: { ${target.join(', ')} }`, `      paths: ${paths}`]),
+      ...groups.flatMap(([target, paths]) => [
+        `    - target: { ${target.join(', ')} }`,
+        `      paths: ${paths}`,
+      ]),
     ].join('\n');
   if (syncer.kind !== 'Application') return undefined;
   const hasOption = isVisible(syncer) && listSyncOptions(syncer.object).includes(RESPECT_OPTION);

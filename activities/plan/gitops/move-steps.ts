@@ -15,10 +15,22 @@ export const findMoveAction = ({ workflows }: Snapshot): WorkloadsAction | undef
     .find(({ workloads }) => workloads?.application !== undefined)?.workloads;
 
 /** Call it before a write. It does nothing outside an application's Emergency run. */
-export async function suspendBeforeWrite(task: ObjectTask, attempt: Attempt): Promise<Suspensions | undefined> {
-  const { action, snapshots, task: { run, direction } } = attempt;
+export async function suspendBeforeWrite(
+  task: ObjectTask,
+  attempt: Attempt,
+): Promise<Suspensions | undefined> {
+  const {
+    action,
+    snapshots,
+    task: { run, direction },
+  } = attempt;
   const { object, owners: managedFields } = task.prior ?? {};
-  if (run.runMode !== 'Emergency' || direction !== 'forward' || !object || action.resource?.readBack === false)
+  if (
+    run.runMode !== 'Emergency' ||
+    direction !== 'forward' ||
+    !object ||
+    action.resource?.readBack === false
+  )
     return undefined;
   const live = { ...object, metadata: { ...object.metadata, managedFields } };
   const move = hasSyncer(live) && snapshots ? findMoveAction(await snapshots.read(run.snapshot)) : undefined;
@@ -34,7 +46,8 @@ export function withSuspensions(
   { action }: Attempt,
 ): ObjectEffect {
   if (effect.kind !== 'done' || notes.length + failures.length === 0) return effect;
-  if (failures.length === 0 || action.emergency?.tolerateFailure !== true) return withNotes(effect, [...notes, ...failures]);
+  if (failures.length === 0 || action.emergency?.tolerateFailure !== true)
+    return withNotes(effect, [...notes, ...failures]);
   const message = `the write is done, but ${failures.join('; ')}; suspend it, or change Git`;
   return { kind: 'failed', reason: 'Contested', message, effect: 'Done' };
 }

@@ -24,7 +24,11 @@ export async function reconcileSyncers(
   const until = Date.now() + limitMs;
   let due = syncers.filter(isVisible).filter((one) => isActive(one) && one.kind !== 'ApplicationSet');
   const parents = new Map<Syncer, string[]>();
-  for (const one of due) parents.set(one, (await finder.of(one.object)).map(({ id }) => id));
+  for (const one of due)
+    parents.set(
+      one,
+      (await finder.of(one.object)).map(({ id }) => id),
+    );
   const silent: string[] = [];
   while (due.length > 0) {
     const waiting = new Set(due.map(({ id }) => id));
@@ -39,7 +43,11 @@ export async function reconcileSyncers(
 
 const readHandled = (object: KubeObject): unknown => readPath(object, 'status', 'lastHandledReconcileAt');
 
-async function reconcile({ id, kind, object }: VisibleSyncer, until: number, attempt: Attempt): Promise<boolean> {
+async function reconcile(
+  { id, kind, object }: VisibleSyncer,
+  until: number,
+  attempt: Attempt,
+): Promise<boolean> {
   const { kube, manager, signal } = attempt;
   const [key, token] = [keyOf(object), new Date(kube.now()).toISOString()];
   const annotations = kind === 'Application' ? { [ARGO_REQUEST]: 'normal' } : { [FLUX_REQUEST]: token };
@@ -54,10 +62,14 @@ async function reconcile({ id, kind, object }: VisibleSyncer, until: number, att
   if (asked === undefined) return false;
   // Argo CD removes the request when it has compared, and starts its sync before that.
   const isAnswered = (now: KubeObject): boolean => {
-    if (kind === 'Application') return now.metadata.annotations?.[ARGO_REQUEST] === undefined && now.operation === undefined;
+    if (kind === 'Application')
+      return now.metadata.annotations?.[ARGO_REQUEST] === undefined && now.operation === undefined;
     // Another application's run may have replaced the request with a later one.
     const handled = readHandled(now);
-    return handled !== readHandled(asked) && [token, now.metadata.annotations?.[FLUX_REQUEST]].includes(String(handled));
+    return (
+      handled !== readHandled(asked) &&
+      [token, now.metadata.annotations?.[FLUX_REQUEST]].includes(String(handled))
+    );
   };
   while (Date.now() < until) {
     await sleepUnlessAborted(POLL_MS, signal);

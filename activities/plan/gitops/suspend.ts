@@ -18,7 +18,13 @@ const MAX_RECORDED_FIELDS = 500;
 /** All applications of a site may share a syncer, and fail over at once. */
 const WRITE_TRIES = 20;
 
-type RecordedField = [apiVersion: string, kind: string, namespace: string | null, name: string, pointer: string];
+type RecordedField = [
+  apiVersion: string,
+  kind: string,
+  namespace: string | null,
+  name: string,
+  pointer: string,
+];
 
 /** The fields for which Drover has suspended a syncer. The run has taken their ownership, so nothing else shows them. */
 export function listRecordedFields({ object }: VisibleSyncer): Field[] {
@@ -34,7 +40,13 @@ export function listRecordedFields({ object }: VisibleSyncer): Field[] {
 function recordFields(fields: readonly Field[]): string {
   const entries = fields.map((field) => {
     const { apiVersion, kind, metadata } = field.object;
-    return JSON.stringify([apiVersion, kind, metadata.namespace, metadata.name, joinPointer(toIndexedPath(field))]);
+    return JSON.stringify([
+      apiVersion,
+      kind,
+      metadata.namespace,
+      metadata.name,
+      joinPointer(toIndexedPath(field)),
+    ]);
   });
   return `[${[...new Set(entries)].slice(-MAX_RECORDED_FIELDS).join(',')}]`;
 }
@@ -45,8 +57,14 @@ function buildSuspension(syncer: VisibleSyncer, fields: readonly Field[]): Parti
   const { name, resourceVersion } = object.metadata;
   // An ApplicationSet cannot be suspended, but it can leave one field of one Application alone.
   if (kind === 'ApplicationSet') {
-    const rules = fields.map((field) => ({ name: field.object.metadata.name, jsonPointers: [joinPointer(field.path)] }));
-    const ignoreApplicationDifferences = [...readList(object, 'spec', 'ignoreApplicationDifferences'), ...rules];
+    const rules = fields.map((field) => ({
+      name: field.object.metadata.name,
+      jsonPointers: [joinPointer(field.path)],
+    }));
+    const ignoreApplicationDifferences = [
+      ...readList(object, 'spec', 'ignoreApplicationDifferences'),
+      ...rules,
+    ];
     return { metadata: { name, resourceVersion }, spec: { ignoreApplicationDifferences } };
   }
   const isOurs = isSuspendedByDrover(syncer);
@@ -79,8 +97,10 @@ export async function suspendSyncers(
     if (isHeld && own.syncer.kind === 'Application') continue;
     for (const contest of await withResumingParents(own, options)) {
       const cause = await suspend(contest, attempt);
-      if (cause !== undefined) result.failures.push(`${describeContest(contest)}, and cannot be suspended: ${cause}`);
-      else if (isActive(contest.syncer)) result.notes.push(`${describeContest(contest)}, so it is suspended until you resume it`);
+      if (cause !== undefined)
+        result.failures.push(`${describeContest(contest)}, and cannot be suspended: ${cause}`);
+      else if (isActive(contest.syncer))
+        result.notes.push(`${describeContest(contest)}, so it is suspended until you resume it`);
     }
   }
   return result;
@@ -104,7 +124,8 @@ async function suspend({ syncer, fields }: Contest, attempt: Attempt): Promise<s
     return undefined;
   } catch (error) {
     // A webhook or a conflict must not keep an Emergency run from its own writes.
-    if (!(error instanceof KubeError) || (isRetryable(error) && error.code !== 409 && error.code !== 500)) throw error;
+    if (!(error instanceof KubeError) || (isRetryable(error) && error.code !== 409 && error.code !== 500))
+      throw error;
     return error.message;
   }
 }

@@ -48,7 +48,10 @@ export const isVisible = (syncer: Syncer): syncer is VisibleSyncer => syncer.obj
 
 type Reference = Pick<ObjectKey, 'kind' | 'name' | 'namespace'>;
 
-function findArgoApplication({ metadata }: KubeObject, managers: ReadonlySet<unknown>): Reference | undefined {
+function findArgoApplication(
+  { metadata }: KubeObject,
+  managers: ReadonlySet<unknown>,
+): Reference | undefined {
   const { labels = {}, annotations = {} } = metadata;
   const trackingId = annotations['argocd.argoproj.io/tracking-id'];
   // An operator may copy the annotation to other objects, and plain Helm sets the label too.
@@ -160,7 +163,13 @@ export function isSuspendedByDrover(syncer: VisibleSyncer): boolean {
 }
 
 interface SyncerStatus {
-  conditions?: { type: string; status?: string; reason?: string; message?: string; lastTransitionTime?: string }[];
+  conditions?: {
+    type: string;
+    status?: string;
+    reason?: string;
+    message?: string;
+    lastTransitionTime?: string;
+  }[];
   sync?: { status?: string };
   operationState?: { phase?: string; message?: string; finishedAt?: string };
   lastAppliedRevision?: string;
@@ -176,7 +185,8 @@ export function findStall(syncer: VisibleSyncer, now: number): string | undefine
   if (syncer.kind === 'ApplicationSet') return undefined;
   if (syncer.kind === 'Application') {
     const hasFailed = ['Failed', 'Error'].includes(operationState?.phase ?? '') && sync?.status !== 'Synced';
-    const failure = conditions.find(({ type }) => type.endsWith('Error')) ?? (hasFailed ? operationState : undefined);
+    const failure =
+      conditions.find(({ type }) => type.endsWith('Error')) ?? (hasFailed ? operationState : undefined);
     return failure && `is failing (${failure.message})`;
   }
   if (!isActive(syncer)) return 'is suspended';

@@ -19,7 +19,8 @@ async function readChangedFields(tasks: readonly ObjectTask[], { kube, signal }:
   const fields = await mapWithLimit(written, CONCURRENT_REQUESTS, async (task) => {
     const { apiVersion, kind } = task.object;
     const live =
-      task.selected?.object ?? (await getObjectIfServed(kube, keyOf(task.object), signal).catch(ignoring(isForbidden)));
+      task.selected?.object ??
+      (await getObjectIfServed(kube, keyOf(task.object), signal).catch(ignoring(isForbidden)));
     return live === undefined ? [] : listChangedFields(task, { ...live, apiVersion, kind });
   });
   return fields.flat();
@@ -30,7 +31,9 @@ function isSuspendedBy({ kind, object }: Syncer, writes: readonly PredictedWrite
   const { path, value } = findSuspension(kind);
   const rules = ['ignore', 'ignoreDifferences', 'ignoreApplicationDifferences'];
   const verdicts = (object === undefined ? [] : listLatestWrites(keyOf(object), writes)).flatMap((write) => {
-    const removes = path.some((_, depth) => readField(write.object, path.slice(0, depth + 1)) === null && depth < path.length - 1);
+    const removes = path.some(
+      (_, depth) => readField(write.object, path.slice(0, depth + 1)) === null && depth < path.length - 1,
+    );
     const hasRules = rules.some((name) => readField(write.object, ['spec', name]) !== undefined);
     if (write.operation === 'Delete' || removes || hasRules) return true;
     const written = readField(write.object, path);
@@ -50,7 +53,8 @@ export async function checkContestedWrites(
 ): Promise<PreflightFinding[]> {
   const { resource, workloads, hookType } = attempt.action;
   // The survey answers for an application's workloads, and the other writes are not meant to last.
-  if ((workloads?.application ?? workloads?.switch ?? hookType) !== undefined || resource?.readBack === false) return [];
+  if ((workloads?.application ?? workloads?.switch ?? hookType) !== undefined || resource?.readBack === false)
+    return [];
   if (resource === undefined && workloads === undefined) return [];
   const { gitOps } = workloads ?? move ?? {};
   const options = { finder: createSyncerFinder(attempt, gitOps), gitOps };
@@ -77,6 +81,9 @@ export async function checkContestedWrites(
 function describeProblem(open: Contest, own: Contest): string {
   const rules = renderGitLines(own)?.split('\n').slice(2).join(' ').replaceAll(/ +/g, ' ').trim();
   const cause = [...new Set([own, open])].map(describeContest).join(', and ');
-  const ignore = rules === undefined ? 'remove the field from Git' : `add to the spec of ${own.syncer.id} in Git: ${rules}`;
+  const ignore =
+    rules === undefined
+      ? 'remove the field from Git'
+      : `add to the spec of ${own.syncer.id} in Git: ${rules}`;
   return `${cause}, so GitOps would undo this step; suspend ${open.syncer.id} in an earlier step, or ${ignore}`;
 }

@@ -16,7 +16,11 @@ const OPERATIONS = ['Stop', 'Start', 'SuspendGitOps'] as const;
 
 const workloadsActionSchema = z
   .object({
-    operation: z.enum(OPERATIONS).describe('Stop or Start. SuspendGitOps does only what both do first in an Emergency run of an application.'),
+    operation: z
+      .enum(OPERATIONS)
+      .describe(
+        'Stop or Start. SuspendGitOps does only what both do first in an Emergency run of an application.',
+      ),
     namespaces: z.array(z.string().min(1).max(253)).min(1).max(64).describe('Namespaces of the workloads.'),
     exclude: z
       .array(z.string().min(1).max(512))
@@ -68,7 +72,13 @@ function checkWorkloads(block: WorkloadsAction, _step: StepFields, path: string)
     ),
     ...checkName(application, `${path}.application`, 'subdomain'),
     ...(block.operation === 'SuspendGitOps' && application === undefined
-      ? [error(`${path}.application`, 'InvalidField', 'is missing, and SuspendGitOps needs it; name a DRApplication')]
+      ? [
+          error(
+            `${path}.application`,
+            'InvalidField',
+            'is missing, and SuspendGitOps needs it; name a DRApplication',
+          ),
+        ]
       : []),
     ...checkSwitch(block.switch, `${path}.switch`),
   ];
@@ -76,7 +86,13 @@ function checkWorkloads(block: WorkloadsAction, _step: StepFields, path: string)
 
 export const checkSwitch = (block: WorkloadsAction['switch'], path: string): Problem[] =>
   block !== undefined && block.active === block.standby
-    ? [error(`${path}.standby`, 'InvalidField', 'equals active, so a move would change nothing; set another value')]
+    ? [
+        error(
+          `${path}.standby`,
+          'InvalidField',
+          'equals active, so a move would change nothing; set another value',
+        ),
+      ]
     : [];
 
 /** Only a run knows which kinds there are, and checks each object. */

@@ -70,7 +70,9 @@ export const listDeclarations = (
   site: string,
 ): Declarations =>
   Object.fromEntries(
-    (gaps ?? []).flatMap(({ subject, declared, ...gap }) => (declared && gap.site === site ? [[subject, declared]] : [])),
+    (gaps ?? []).flatMap(({ subject, declared, ...gap }) =>
+      declared && gap.site === site ? [[subject, declared]] : [],
+    ),
   );
 
 /** One reading of a site. Its lists are sorted, and omit excluded objects, so an unchanged site gives an equal survey. */

@@ -155,9 +155,12 @@ function listSteps(application: string, spec: DRApplicationSpec): Record<string,
     workloads: { operation: 'SuspendGitOps', ...scope },
   };
   const suspendsEarly =
-    gitOps?.syncers !== undefined && listStepEntries(spec).data.some(({ workflowRef }) => workflowRef === undefined);
+    gitOps?.syncers !== undefined &&
+    listStepEntries(spec).data.some(({ workflowRef }) => workflowRef === undefined);
   return {
-    check: [{ name: 'check', actions: [checkSite('new-site-answers', 'to'), ...(suspendsEarly ? [suspend] : [])] }],
+    check: [
+      { name: 'check', actions: [checkSite('new-site-answers', 'to'), ...(suspendsEarly ? [suspend] : [])] },
+    ],
     stop: [{ name: 'stop', actions: [stop] }],
     data: listEntrySteps('data', spec),
     start: [{ name: 'start', actions: [start, guard] }],

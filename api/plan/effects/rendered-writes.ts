@@ -91,14 +91,14 @@ function renderWorkloadsWrites(
   { text, target }: Renderer,
 ): RenderedWrite[] {
   if (operation === 'SuspendGitOps') return [];
-  const ofSwitch = [switched ?? []].flat().map(
-    ({ apiVersion, kind, namespace, name, field }): RenderedWrite => ({
+  const ofSwitch = [switched ?? []]
+    .flat()
+    .map(({ apiVersion, kind, namespace, name, field }): RenderedWrite => ({
       target: { ...target(kind, namespace, name), group: groupOf(apiVersion) },
       via: 'object',
       fields: [splitPointer(field)],
       replacesAll: false,
-    }),
-  );
+    }));
   const ofWorkloads = namespaces.flatMap((namespace) =>
     [...SCALABLE_TYPES, ...SWITCHED_TYPES].map((type): RenderedWrite => {
       const isScaled = SCALABLE_TYPES.includes(type);

@@ -164,7 +164,9 @@ async function startSurvey(
     serviceAccountName: spec.serviceAccountName ?? settings.defaultServiceAccount,
     snapshot: { name: '', digest: '', namespace },
   };
-  const declarations = Object.fromEntries(spec.sites.map((site) => [site, listDeclarations(status?.gaps, site)]));
+  const declarations = Object.fromEntries(
+    spec.sites.map((site) => [site, listDeclarations(status?.gaps, site)]),
+  );
   await startReadinessWorkflow(
     deps,
     { workflowId, run, survey: { sites: spec.sites, ...buildSurveyScope(spec), declarations } },

@@ -42,7 +42,9 @@ export async function deployApplication(sites: Sites, flux: Flux, setup: Setup) 
     flux.commit(Object.fromEntries(SITE_NAMES.map((site) => [`${app}/${folder}/${site}`, render(site)])));
   const release = (number: number) => commitEach('app', (site) => setup.render(app, site, number));
   const commitSyncer = (more: (site: SiteName) => object = () => ({})) =>
-    commitEach('flux', (site) => [kustomization(app, `${app}/app/${site}`, { ...setup.syncer?.(app), ...more(site) })]);
+    commitEach('flux', (site) => [
+      kustomization(app, `${app}/app/${site}`, { ...setup.syncer?.(app), ...more(site) }),
+    ]);
   const succeed = async (...args: string[]) => {
     const { code, out, err } = await sites.cli(...args);
     expect(code, `${args.join(' ')}: ${out}${err}`).toBe(0);
@@ -78,24 +80,38 @@ export async function deployApplication(sites: Sites, flux: Flux, setup: Setup) 
       ...setup.spec?.(app),
     },
   };
-  const own = (setup.workflows?.(app) ?? []).map((one) => ({ ...one, metadata: { ...one.metadata, namespace } }));
-  const [folder, definitions] = [join(sites.folder, app), Object.values(buildMoveDefinitions(application)).flat()];
+  const own = (setup.workflows?.(app) ?? []).map((one) => ({
+    ...one,
+    metadata: { ...one.metadata, namespace },
+  }));
+  const [folder, definitions] = [
+    join(sites.folder, app),
+    Object.values(buildMoveDefinitions(application)).flat(),
+  ];
   await mkdir(folder);
-  await writeFile(join(folder, 'all.yaml'), [...own, ...definitions].map((one) => JSON.stringify(one)).join('\n---\n'));
+  await writeFile(
+    join(folder, 'all.yaml'),
+    [...own, ...definitions].map((one) => JSON.stringify(one)).join('\n---\n'),
+  );
   await stack.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'dr', namespace } });
   await stack.apply(await succeed('rbac', folder, '-n', namespace));
   for (const site of SITE_NAMES) await succeed('join', site, '--from-context', site, '-f', folder, '--yes');
   for (const object of [...own, application]) await stack.create(object);
 
   const read = () => kube.get<DRApplication>({ ...APPLICATION_TYPE, namespace, name: 'shop' });
-  const end = async (to: SiteName, more = {}) => approveToEnd(stack, await stack.execute(`shop-to-${to}`, more));
+  const end = async (to: SiteName, more = {}) =>
+    approveToEnd(stack, await stack.execute(`shop-to-${to}`, more));
   /** Each Deployment as `IMAGE×REPLICAS`. */
   const readSite = async (site: SiteName) =>
     (await flux.clients[site].list({ apiVersion: 'apps/v1', kind: 'Deployment' }, { namespace: app })).items
       .map(({ spec }) => `${spec.template.spec.containers[0].image}×${spec.replicas}`)
       .join(' ');
   const awaitSite = (site: SiteName, expected: string) =>
-    poll(() => readSite(site), (found) => found === expected, { expected: `${expected} at ${site} in ${app}`, timeoutMs: 90_000 });
+    poll(
+      () => readSite(site),
+      (found) => found === expected,
+      { expected: `${expected} at ${site} in ${app}`, timeoutMs: 90_000 },
+    );
   return {
     stack,
     app,
@@ -107,7 +123,10 @@ export async function deployApplication(sites: Sites, flux: Flux, setup: Setup) 
     end,
     awaitSite,
     awaitReason: (reason: string) =>
-      poll(read, (now) => condition(now, 'Ready')?.reason === reason, { expected: reason, timeoutMs: 90_000 }),
+      poll(read, (now) => condition(now, 'Ready')?.reason === reason, {
+        expected: reason,
+        timeoutMs: 90_000,
+      }),
     async run(to: SiteName, more = {}) {
       const ended = await end(to, more);
       expect(ended.status.phase, JSON.stringify(ended.status)).toBe('Succeeded');

@@ -47,7 +47,8 @@ async function installCrds(kube: KubeClient, crds: KubeObject[]): Promise<() => 
 }
 
 /** @returns a function that removes them */
-export const installOpenCrds = (kube: KubeClient, types: ObjectType[]) => installCrds(kube, types.map(openCrd));
+export const installOpenCrds = (kube: KubeClient, types: ObjectType[]) =>
+  installCrds(kube, types.map(openCrd));
 
 async function install(kube: KubeClient): Promise<void> {
   const own = FLUX_DIR === undefined ? [openCrd(KUSTOMIZATION)] : await readFluxCrds(FLUX_DIR);
@@ -87,7 +88,12 @@ export async function startFlux(sites: Sites) {
       await install(kube);
       await start(site);
       if (FLUX_DIR === undefined) return;
-      await kube.create({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { 'ca.crt': host.ca.cert } });
+      await kube.create({
+        apiVersion: 'v1',
+        kind: 'Secret',
+        metadata,
+        stringData: { 'ca.crt': host.ca.cert },
+      });
       const url = `${host.origin('127.0.0.1')}/fleet`;
       const spec = { url, interval: '2s', ref: { branch: 'main' }, secretRef: { name: SOURCE.name } };
       await kube.create({ apiVersion: SOURCE_API, kind: SOURCE.kind, metadata, spec });
@@ -114,11 +120,16 @@ export async function startFlux(sites: Sites) {
     async awaitSource(site: SiteName): Promise<void> {
       const [key, id] = [{ ...SOURCE, apiVersion: SOURCE_API, namespace: FLUX_NAMESPACE }, await commits];
       if (FLUX_DIR !== undefined)
-        await poll(async () => (await clients[site].get(key)).status?.artifact?.revision.endsWith(id) === true);
+        await poll(
+          async () => (await clients[site].get(key)).status?.artifact?.revision.endsWith(id) === true,
+        );
     },
     /** Returns once Flux has handled the request. */
     async reconcile(site: SiteName, name: string): Promise<void> {
-      const [key, token] = [{ ...KUSTOMIZATION, namespace: FLUX_NAMESPACE, name }, `test-${performance.now()}`];
+      const [key, token] = [
+        { ...KUSTOMIZATION, namespace: FLUX_NAMESPACE, name },
+        `test-${performance.now()}`,
+      ];
       const annotations = { 'reconcile.fluxcd.io/requestedAt': token };
       await clients[site].patch(key, { metadata: { annotations } }, { kind: 'merge' });
       await poll(async () => (await clients[site].get(key)).status?.lastHandledReconcileAt === token);

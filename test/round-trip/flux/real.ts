@@ -19,7 +19,11 @@ export async function readFluxCrds(flux: string): Promise<KubeObject[]> {
 }
 
 /** @returns a function that kills them */
-export async function startControllers(flux: string, kubeconfig: string, home: string): Promise<() => Promise<void>> {
+export async function startControllers(
+  flux: string,
+  kubeconfig: string,
+  home: string,
+): Promise<() => Promise<void>> {
   await mkdir(join(home, 'artifacts'), { recursive: true });
   const storage = `127.0.0.1:${await freePort()}`;
   const log = await open(join(home, 'flux.log'), 'a');

@@ -38,7 +38,11 @@ function adoptLiveValue(object: KubeObject, live: KubeObject, pointer: string): 
   if (wanted !== undefined && last in wanted) wanted[last] = found?.[last];
 }
 
-async function apply(kube: KubeClient, { metadata, spec }: Kustomization, { files }: Repository): Promise<void> {
+async function apply(
+  kube: KubeClient,
+  { metadata, spec }: Kustomization,
+  { files }: Repository,
+): Promise<void> {
   const { name, namespace } = metadata;
   let text = files[`${spec.path.slice(2)}/all.yaml`];
   for (const source of spec.postBuild?.substituteFrom ?? []) {
@@ -46,11 +50,19 @@ async function apply(kube: KubeClient, { metadata, spec }: Kustomization, { file
     text = text.replaceAll(/\$\{(\w+)\}/g, (_, key: string) => data[key]);
   }
   for (const object of parseAllDocuments(text).map((document) => document.toJS() as KubeObject)) {
-    object.metadata.labels = { ...object.metadata.labels, [`${GROUP}/name`]: name, [`${GROUP}/namespace`]: namespace };
+    object.metadata.labels = {
+      ...object.metadata.labels,
+      [`${GROUP}/name`]: name,
+      [`${GROUP}/namespace`]: namespace,
+    };
     const live = await kube.get(keyOf(object));
     for (const { target, paths } of live === undefined ? [] : (spec.ignore ?? []))
       if (target.kind === object.kind) for (const pointer of paths) adoptLiveValue(object, live, pointer);
-    await kube.patch(keyOf(object), object, { kind: 'apply', force: true, fieldManager: 'kustomize-controller' });
+    await kube.patch(keyOf(object), object, {
+      kind: 'apply',
+      force: true,
+      fieldManager: 'kustomize-controller',
+    });
   }
 }
 
@@ -69,10 +81,18 @@ export function startStandIn(kube: KubeClient, repository: Repository): () => Pr
     if (one.spec.suspend !== true) {
       const message = await apply(kube, one, repository).then(() => undefined, String);
       const conditions = [{ type: 'Ready', status: message === undefined ? 'True' : 'False', message }];
-      Object.assign(status, { conditions }, message === undefined && { lastAppliedRevision: `main@${revision}` });
+      Object.assign(
+        status,
+        { conditions },
+        message === undefined && { lastAppliedRevision: `main@${revision}` },
+      );
       if (message !== undefined) handled.delete(uid);
     }
-    await kube.patch(keyOf({ ...one, ...KUSTOMIZATION }), { status }, { kind: 'merge', subresource: 'status' });
+    await kube.patch(
+      keyOf({ ...one, ...KUSTOMIZATION }),
+      { status },
+      { kind: 'merge', subresource: 'status' },
+    );
   }
   const loop = (async () => {
     for (; !stopped.signal.aborted; await sleep(300)) {

@@ -73,7 +73,9 @@ export function createKubernetesResourceHandler(options: Partial<ObjectHandlerOp
           const effect = await performOnSelected(task, tracked, (own) =>
             executeObjectTask(own, tracked, bounds),
           );
-          return (await waitForCrdServed(task, effect, tracked)) ?? withSuspensions(effect, suspensions, tracked);
+          return (
+            (await waitForCrdServed(task, effect, tracked)) ?? withSuspensions(effect, suspensions, tracked)
+          );
         } catch (error) {
           const early = retryIfCrdIsNew(error, task, written);
           if (early === undefined) throw error;

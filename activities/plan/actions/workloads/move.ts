@@ -33,7 +33,9 @@ export async function moveWorkloads(
   for (let [plan, round] = [switched, 1]; ; round += 1) {
     const { site, start, changes } = plan;
     const notes = session.notes.length;
-    const result = await (start === undefined ? stopWorkloads(site, session) : startWorkloads(start, session));
+    const result = await (start === undefined
+      ? stopWorkloads(site, session)
+      : startWorkloads(start, session));
     const isFought = result.kind === 'failed' && result.reason === 'Conflict' && result !== session.failure;
     if (result.kind !== 'succeeded' && !isFought) return { result, changes };
     const end = (last: AttemptResult): { result: AttemptResult; changes: Change[] } => ({
@@ -47,7 +49,8 @@ export async function moveWorkloads(
     const contests = await findUndoing(undone, plan.site, session);
     if (round === MAX_ROUNDS || (contests.length > 0 && !maySuspend(session))) {
       const names = formatNames(undone.map(({ object }) => formatName(object)));
-      const cause = formatNames([...contests.map(describeContest), ...failures]) || `another client changes ${names}`;
+      const cause =
+        formatNames([...contests.map(describeContest), ...failures]) || `another client changes ${names}`;
       const message = `the step is undone, because ${cause}; have Git ignore those fields or follow the switch, and continue the run`;
       return end(contests.length === 0 && isFought ? result : refuseAction('Contested', message));
     }
@@ -60,10 +63,18 @@ const isUndone = (change: Change, isStart: boolean): boolean =>
   change.isNeeded && !(isStart && (isScaledUp(change) || change.isOnDemand === true));
 
 /** A syncer that can restart the old site leaves the Stop owed. One that can stop the new site must not hold up the traffic. */
-function conclude(result: AttemptResult, failures: string[], notes: string[], isStop: boolean): AttemptResult {
+function conclude(
+  result: AttemptResult,
+  failures: string[],
+  notes: string[],
+  isStop: boolean,
+): AttemptResult {
   if (result.kind !== 'succeeded') return result;
   if (isStop && failures.length > 0)
-    return refuseAction('Contested', `all is stopped for now, but ${formatNames(failures)}; suspend it, or change Git`);
+    return refuseAction(
+      'Contested',
+      `all is stopped for now, but ${formatNames(failures)}; suspend it, or change Git`,
+    );
   const added = [...notes, ...failures].filter((note) => result.message?.includes(note) !== true);
   return { ...result, message: [result.message, ...new Set(added)].join('; ') };
 }
@@ -90,7 +101,9 @@ async function writeSwitch(first: Plan, session: Session): Promise<Plan | Attemp
         ? isEmergency && start?.missing.length !== 0 && Date.now() < until
         : obstacle.object !== undefined;
     if (!isAwaited || session.nextWaitMs() <= 0)
-      return obstacle === undefined ? plan : refusalResult({ reason: obstacle.reason, message: obstacle.message });
+      return obstacle === undefined
+        ? plan
+        : refusalResult({ reason: obstacle.reason, message: obstacle.message });
     attempt.reportProgress('waiting for GitOps to deploy the workloads');
     await sleepUnlessAborted(POLL_MS, attempt.signal);
   }

@@ -27,24 +27,33 @@ export interface Plan {
 /** @param options.isSwitched the switch has been written, so Git has deployed what it will, with its own counts */
 export async function readPlan(session: Session, { isSwitched = false } = {}): Promise<Plan> {
   const { attempt, scope, facts, isEmergency } = session;
-  const [site, object] = await Promise.all([session.read(), scope.switch && readSwitch(scope.switch, attempt)]);
+  const [site, object] = await Promise.all([
+    session.read(),
+    scope.switch && readSwitch(scope.switch, attempt),
+  ]);
   const switched = object === undefined ? [] : planSwitch(object, session);
   const start =
     attempt.action.workloads?.operation === 'Start'
       ? planStart(site, scope, { inventory: facts.inventory, isEmergency })
       : undefined;
   const changes = start?.changes ?? planStop(site);
-  if (start !== undefined && isSwitched) for (const change of changes) change.isNeeded &&= !isScaledUp(change);
+  if (start !== undefined && isSwitched)
+    for (const change of changes) change.isNeeded &&= !isScaledUp(change);
   const [refused] = [...changes, ...switched].flatMap(
     ({ task }) => attempt.policy.refuseObject(task.object, 'Patch') ?? [],
   );
   const plan = { site, changes, switched, start, obstacle: undefined };
   if (refused !== undefined) return { ...plan, obstacle: { reason: 'PolicyRefused', message: refused } };
   if (scope.switch !== undefined && object === undefined && !isEmergency)
-    return { ...plan, obstacle: { reason: 'NotFound', message: describeUnusableSwitch(scope.switch), object: scope.switch } };
+    return {
+      ...plan,
+      obstacle: { reason: 'NotFound', message: describeUnusableSwitch(scope.switch), object: scope.switch },
+    };
   const mayBeDeployed = switched.length > 0 && !isSwitched;
   const obstacle =
-    (isEmergency ? undefined : findPlannedObstacle(site, start && mayBeDeployed ? { ...start, missing: [] } : start)) ??
+    (isEmergency
+      ? undefined
+      : findPlannedObstacle(site, start && mayBeDeployed ? { ...start, missing: [] } : start)) ??
     (start && !mayBeDeployed ? findStartObstacle(start, session) : undefined);
   // An earlier step of the plan may deploy what there is to start.
   const awaited = obstacle?.reason === 'NothingSelected' ? { kind: 'Deployment' } : undefined;

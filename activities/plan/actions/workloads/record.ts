@@ -1,5 +1,9 @@
 /** The prior state of a Workloads action: what it took from its application, and each object before its first write. */
-import { listDeclarations, type Declarations, type Inventory } from '../../../../api/plan/application/inventory.js';
+import {
+  listDeclarations,
+  type Declarations,
+  type Inventory,
+} from '../../../../api/plan/application/inventory.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import { applicationKeyOf } from '../../../../api/plan/workloads.js';
@@ -42,7 +46,10 @@ export async function readApplication({
     inventory: operation === 'Start' ? found?.status?.inventory : undefined,
     covered: (found?.spec.data ?? []).flatMap(({ covers }) => covers),
     hasTraffic: found?.spec.traffic?.length !== 0,
-    declarations: listDeclarations(found?.status?.gaps, renderString(action.target?.kubeconfigSecretRef.name ?? '', scope)),
+    declarations: listDeclarations(
+      found?.status?.gaps,
+      renderString(action.target?.kubeconfigSecretRef.name ?? '', scope),
+    ),
   };
 }
 

@@ -56,7 +56,14 @@ export function openSession(attempt: Attempt, facts: ApplicationFacts): Session 
   const renewLimit = (): number => (deadline = attempt.renewLimit?.() ?? deadline);
   const session: Session = {
     attempt,
-    scope: { namespaces: namespaces.map(render), exclude: exclude.map(render), covered: facts.covered, hasTraffic: facts.hasTraffic, gitOps, switch: switched },
+    scope: {
+      namespaces: namespaces.map(render),
+      exclude: exclude.map(render),
+      covered: facts.covered,
+      hasTraffic: facts.hasTraffic,
+      gitOps,
+      switch: switched,
+    },
     facts,
     isEmergency: attempt.task.run.runMode === 'Emergency' && attempt.task.direction === 'forward',
     notes: [],

@@ -87,7 +87,9 @@ function findUnready({ object: started, isOnDemand }: Change, site: Site): Unrea
   if (workload === undefined) return [];
   const { object, replicas } = workload;
   if (replicas === 0)
-    return isOnDemand === true ? [] : [{ object, why: 'another client has scaled it to zero', isPutBack: hasSyncer(object) }];
+    return isOnDemand === true
+      ? []
+      : [{ object, why: 'another client has scaled it to zero', isPutBack: hasSyncer(object) }];
   if (object.apiVersion === 'apps/v1') {
     const { holds, why = 'it is not ready', isTerminal } = evaluateReadiness(object, READINESS);
     return holds ? [] : [{ object, why, isFinal: isTerminal }];
@@ -104,7 +106,10 @@ async function awaitReady(changes: readonly Change[], session: Session): Promise
     if (unready.length === 0) break;
     const zeroed = unready.filter(({ isPutBack }) => isPutBack).map(({ object }) => formatName(object));
     if (zeroed.length > 0)
-      return refuseAction('Conflict', `another client has scaled ${formatNames(zeroed)} to zero; suspend it, and continue the run`);
+      return refuseAction(
+        'Conflict',
+        `another client has scaled ${formatNames(zeroed)} to zero; suspend it, and continue the run`,
+      );
     const final = unready.filter(({ isFinal }) => isFinal);
     const shown = formatNames(
       (final.length > 0 ? final : unready).map(({ object, why }) => `${formatName(object)} (${why})`),

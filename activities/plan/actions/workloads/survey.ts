@@ -1,5 +1,9 @@
 /** Describes what a site runs, for an application's inventory and gaps. It changes nothing. */
-import type { Declarations, InventoryContents, SiteSurvey } from '../../../../api/plan/application/inventory.js';
+import type {
+  Declarations,
+  InventoryContents,
+  SiteSurvey,
+} from '../../../../api/plan/application/inventory.js';
 import { ENTRY_POINT_TYPES, listContainers, podSpecOf } from '../../../../api/plan/workloads.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
@@ -82,7 +86,12 @@ async function surveyGitOps(
 ): Promise<Pick<SiteSurvey, 'gaps' | 'syncers'>> {
   const { objects, fields, switched } = await readMovedFields(site, scope, reader);
   const { gitOps } = scope;
-  const options = { finder: createSyncerFinder(reader, gitOps), gitOps, declarations, now: reader.kube.now() };
+  const options = {
+    finder: createSyncerFinder(reader, gitOps),
+    gitOps,
+    declarations,
+    now: reader.kube.now(),
+  };
   if (scope.switch === undefined || switched !== undefined) return surveySyncers(objects, fields, options);
   // Without its switch, every count would be named as contested too.
   const { gaps, syncers } = await surveySyncers(objects, [], options);

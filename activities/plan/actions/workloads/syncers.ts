@@ -18,7 +18,10 @@ const RECONCILE_MS = { planned: 30_000, emergency: 10_000 };
 export function planSwitch(object: KubeObject, { scope, attempt }: Session): Change[] {
   if (scope.switch === undefined) return [];
   const { field, active, standby } = scope.switch;
-  const [path, value] = [splitPointer(field), attempt.action.workloads?.operation === 'Start' ? active : standby];
+  const [path, value] = [
+    splitPointer(field),
+    attempt.action.workloads?.operation === 'Start' ? active : standby,
+  ];
   const fields = nestValue(path, value);
   const { apiVersion, kind, metadata } = object;
   const { namespace, name } = metadata;
@@ -32,7 +35,11 @@ export function planSwitch(object: KubeObject, { scope, attempt }: Session): Cha
 
 /** Each call reads the syncers anew, because a step changes them. */
 function openOptions({ attempt, scope: { gitOps }, facts }: Session): ContestOptions {
-  return { finder: createSyncerFinder(attempt, gitOps), gitOps, wasDeclared: recallDeclarations(facts.declarations) };
+  return {
+    finder: createSyncerFinder(attempt, gitOps),
+    gitOps,
+    wasDeclared: recallDeclarations(facts.declarations),
+  };
 }
 
 export const maySuspend = ({ isEmergency, attempt }: Session): boolean =>
@@ -41,7 +48,11 @@ export const maySuspend = ({ isEmergency, attempt }: Session): boolean =>
 /** @returns why a syncer may still undo the step */
 async function suspendContesting(fields: readonly Field[], session: Session): Promise<string[]> {
   const options = openOptions(session);
-  const { notes, failures } = await suspendSyncers(await findContests(fields, options), options, session.attempt);
+  const { notes, failures } = await suspendSyncers(
+    await findContests(fields, options),
+    options,
+    session.attempt,
+  );
   session.notes.push(...notes.filter((note) => !session.notes.includes(note)));
   return failures;
 }
@@ -59,7 +70,11 @@ const listFieldsOf = (changes: readonly Change[], site: Site): Field[] =>
 export const suspendUndoing = (changes: readonly Change[], site: Site, session: Session): Promise<string[]> =>
   suspendContesting(listFieldsOf(changes, site), session);
 
-export async function findUndoing(changes: readonly Change[], site: Site, session: Session): Promise<Contest[]> {
+export async function findUndoing(
+  changes: readonly Change[],
+  site: Site,
+  session: Session,
+): Promise<Contest[]> {
   const contests = await findContests(listFieldsOf(changes, site), openOptions(session));
   return contests.filter(({ syncer }) => isActive(syncer));
 }

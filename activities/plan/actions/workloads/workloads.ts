@@ -71,7 +71,10 @@ async function writes(attempt: Attempt): Promise<PlannedWrites> {
   return {
     ok: true,
     tasks: [...changes, ...switched].map(({ task }) => task),
-    notStarted: start !== undefined && start.missing.length > 0 && switched.length === 0 ? describeMissing(start) : undefined,
+    notStarted:
+      start !== undefined && start.missing.length > 0 && switched.length === 0
+        ? describeMissing(start)
+        : undefined,
     ...(defaults.length > 0 && { warning: asWarning('NotInInventory', defaults.join('; ')) }),
   };
 }
@@ -197,7 +200,9 @@ async function awaitUndoneStart(
   const awaitPods = createPodWaiter(session);
   const recorded = new Set(documents.flatMap(({ object }) => (object === null ? [] : formatName(object))));
   // What the switch has deployed has no record of a stopped state.
-  const wasStandby = documents.some(({ object }) => object !== null && isStandbySwitch(object, session.scope));
+  const wasStandby = documents.some(
+    ({ object }) => object !== null && isStandbySwitch(object, session.scope),
+  );
   try {
     for (let site = await session.read(); ;) {
       const stopped = new Set(

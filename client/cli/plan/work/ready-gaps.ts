@@ -25,7 +25,9 @@ export async function readGaps(
   if (name === undefined) return [];
   const checkedAt = Date.parse(plan.status?.readiness?.evaluatedAt ?? '') || 0;
   for (const until = Date.now() + (isFresh ? SURVEY_MS : 0); ; await sleep(POLL_MS)) {
-    const found = await kube.get<DRApplication>(applicationKeyOf(namespace, name)).catch(ignoring(isForbidden));
+    const found = await kube
+      .get<DRApplication>(applicationKeyOf(namespace, name))
+      .catch(ignoring(isForbidden));
     const { surveyedAt = '', move, gaps = [] } = found?.status ?? {};
     const isDue = found !== undefined && move?.running !== true && !(Date.parse(surveyedAt) >= checkedAt);
     if (!isDue || Date.now() >= until) return gaps;
@@ -35,5 +37,9 @@ export async function readGaps(
 export function describeGaps(gaps: readonly SiteGap[]): string[] {
   if (gaps.length === 0) return [];
   const rows = gaps.map(({ reason, message }) => [reason, message].map(oneLine));
-  return ['', ...renderTextTable(['GAP', 'MESSAGE'], rows).map((line) => `  ${line}`), ...formatGitLines(gaps).map(printable)];
+  return [
+    '',
+    ...renderTextTable(['GAP', 'MESSAGE'], rows).map((line) => `  ${line}`),
+    ...formatGitLines(gaps).map(printable),
+  ];
 }
