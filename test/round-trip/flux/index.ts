@@ -53,7 +53,9 @@ export const installOpenCrds = (kube: KubeClient, types: ObjectType[]) =>
 async function install(kube: KubeClient): Promise<void> {
   const own = FLUX_DIR === undefined ? [openCrd(KUSTOMIZATION)] : await readFluxCrds(FLUX_DIR);
   await installCrds(kube, [...own, openCrd(SCALED_OBJECT), openCrd(DATABASE_TYPE)]);
-  await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: FLUX_NAMESPACE } });
+  // Concurrent joins would each try to create the second one.
+  for (const name of [FLUX_NAMESPACE, 'drover-access'])
+    await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
 }
 
 export type Flux = Awaited<ReturnType<typeof startFlux>>;
