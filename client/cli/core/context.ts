@@ -46,7 +46,12 @@ export function createCommandContext(parts: {
     dataDir: options.dataDir ?? DEFAULT_DATA_DIR,
     now: () => Date.now(),
     openCluster: () => openCluster(options, environment),
-    formatCommand: (command) => [program, command, ...clusterFlags(options)].join(' '),
+    formatCommand: (command) =>
+      // Whatever follows "kubectl" is an argument of that program.
+      (command.startsWith('kubectl ')
+        ? [program, ...clusterFlags(options), command]
+        : [program, command, ...clusterFlags(options)]
+      ).join(' '),
   };
 }
 

@@ -3,9 +3,8 @@ import { KubeError } from '../../../kube/error.js';
 import { forEachWithLimit } from '../../../runtime/concurrency.js';
 import { CliError } from './cli-error.js';
 import type { CommandContext } from './context.js';
+import { withProgress } from './progress.js';
 import { oneLine } from './render/text.js';
-
-const REPORT_EVERY_MS = 2000;
 
 /** Starts the requests in order, names each that fails, and returns the results of the others. */
 export async function sendToEach<T, R>(
@@ -22,10 +21,10 @@ export async function sendToEach<T, R>(
       terminal.out(`${terminal.outStyle.sign('Failed')} ${nameOf(item)}: ${oneLine(errorMessage(error))}`);
     }
   };
-  const timer = setInterval(
-    () => terminal.note(`sent ${results.length} of ${items.length} requests`),
-    REPORT_EVERY_MS,
+  await withProgress(
+    terminal,
+    () => `sent ${results.length} of ${items.length} requests`,
+    () => forEachWithLimit(items, limit, sendOne),
   );
-  await forEachWithLimit(items, limit, sendOne).finally(() => clearInterval(timer));
   return results;
 }

@@ -35,7 +35,7 @@ type Requirement =
   | { kind: 'lookup' | 'token' }
   | { kind: 'nested'; plan: string; params: Parameter[] }
   /** A permission that cannot be derived. With `isAdvice`, the plan as it is written needs nothing more. */
-  | { kind: 'gap'; message: string; isAdvice?: true };
+  | { kind: 'gap'; message: string; isAdvice?: true; parameter?: string };
 
 /** `source` names the part of the plan, for messages. */
 export type RunRequirement = Requirement & { source: string };
@@ -94,6 +94,7 @@ function* listWorkflow(
           source,
           kind: 'gap',
           isAdvice: true,
+          parameter: name,
           message: `the rules depend on parameter "${name}"; generate them again before a run with another value`,
         };
   }

@@ -1,11 +1,11 @@
 import { devNull } from 'node:os';
 import { lookupPrograms } from '../../../../local/index.js';
-import { chooseKubeconfig } from '../cluster.js';
+import { chooseKubeconfig, NoClusterError } from '../cluster.js';
 import { CliError } from '../cli-error.js';
 import type { CommandContext } from '../context.js';
 import { runAttached } from '../run-attached.js';
 
-/** Extracts `--data-dir` from kubectl's arguments, because commands suggested in hints end with that flag. */
+/** Extracts `--data-dir` from kubectl's arguments, so that it can end every command line. */
 export function extractDataDirFlag(args: readonly string[]): { args: string[]; dataDir?: string } {
   const rest: string[] = [];
   let dataDir: string | undefined;
@@ -26,15 +26,14 @@ export function extractDataDirFlag(args: readonly string[]): { args: string[]; d
   return { args: rest, ...(dataDir !== undefined && { dataDir }) };
 }
 
-/** Whether these arguments only ask kubectl for help, or name a kubeconfig themselves. */
-export function needsNoCluster(args: readonly string[]): boolean {
-  const [first] = args;
+function hasOwnFlag(args: readonly string[], flag: RegExp): boolean {
   const end = args.indexOf('--');
-  const own = end === -1 ? args : args.slice(0, end);
-  return (
-    first === undefined || first === 'help' || own.some((arg) => /^(--help$|-h$|--kubeconfig(=|$))/.test(arg))
-  );
+  return (end === -1 ? args : args.slice(0, end)).some((arg) => flag.test(arg));
 }
+
+/** Whether these arguments only ask kubectl for help, or name a kubeconfig themselves. */
+export const needsNoCluster = (args: readonly string[]): boolean =>
+  (args[0] ?? 'help') === 'help' || hasOwnFlag(args, /^(--help$|-h$|--kubeconfig(=|$))/);
 
 /** Runs kubectl against the selected cluster and returns its exit code. */
 export async function runKubectlCommand(context: CommandContext, given: readonly string[]): Promise<number> {
@@ -43,6 +42,9 @@ export async function runKubectlCommand(context: CommandContext, given: readonly
   const options = dataDir === undefined ? context.options : { ...context.options, dataDir };
   const source = await chooseKubeconfig(options, environment).catch((error: unknown) => {
     if (needsNoCluster(args)) return undefined;
+    // The error advises --context, which must therefore also work after "kubectl".
+    if (error instanceof NoClusterError && options.dataDir === undefined && hasOwnFlag(args, /^--context(=|$)/))
+      return { kind: 'user' } as const;
     throw error;
   });
   const { found } = await lookupPrograms(['kubectl'], environment.env);

@@ -11,15 +11,15 @@ import { readSecretsOption } from './shared.js';
 export function addJoin(program: Command, perform: CommandRunner): void {
   const command = program
     .command('join')
-    .summary('give plans access to another cluster')
+    .summary('give applications and plans access to another cluster')
     .description(
-      "Create an account in another cluster with the permissions that the plans in the files need, and store its lasting kubeconfig as a Secret in the plans' namespace. Your own credential is never copied. Repeating the command only adds rules.",
+      "Create an account in another cluster with the permissions that the applications and plans in the files need, and store its lasting kubeconfig as a Secret in their namespace. Each such namespace gets its own account, and -n selects one. Your own credential is never copied. Repeating the command only adds rules.",
     )
-    .argument('<name>', 'name of the kubeconfig Secret, which the plans have as a target')
+    .argument('<name>', 'name of the kubeconfig Secret, which is a site of the applications or a target of the plans')
     .requiredOption('--from-context <context>', 'kubeconfig context of the other cluster')
     .requiredOption(
       '-f, --file <path>',
-      'the plans and workflows in this file or directory (repeatable)',
+      'the applications, plans and workflows in this file or directory (repeatable)',
       collectRepeatedOption,
     )
     .option('-p, --param <name=value>', 'set a parameter (repeatable)', collectRepeatedOption)

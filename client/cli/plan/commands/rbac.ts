@@ -8,7 +8,7 @@ export function addRbac(program: Command, perform: CommandRunner): void {
     .command('rbac')
     .summary('print the Roles and bindings that a plan and its revert need')
     .description(
-      'Derive the least permissions of the plans in the files, without a cluster, and print them as YAML for the management cluster. Permissions that cannot be derived are named on standard error. The rules hold for the given parameter values.',
+      'Derive the least permissions of the applications and plans in the files, without a cluster, and print them as YAML for the management cluster. Permissions that cannot be derived are named on standard error. The rules hold for the given parameter values.',
     )
     .argument('<file...>', 'files, directories, or - for standard input')
     .option('-p, --param <name=value>', 'set a parameter (repeatable)', collectRepeatedOption)

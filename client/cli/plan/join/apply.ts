@@ -3,6 +3,7 @@ import { DEFAULT_KUBECONFIG_KEY } from '../../../../kube/target-kubeconfig.js';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { keyOf, type KubeClient } from '../../../../kube/client.js';
+import { ignoring, isAlreadyExists } from '../../../../kube/error.js';
 import { createKubeClient } from '../../../../kube/kubeconfig-client.js';
 import { describeKey, type KubeObject } from '../../../../kube/object.js';
 import { pollUntil } from '../../../../runtime/poll.js';
@@ -26,12 +27,13 @@ export async function applyJoin(
   const undos: { shown: string; run: () => Promise<unknown> }[] = [];
   const write: Write = async (kube, { object, before }) => {
     const options = { fieldManager: FIELD_MANAGER };
+    // Another join may create or use a new namespace too, and a terminating one would fail the next try.
+    if (object.kind === 'Namespace')
+      return (await kube.create(object, options).catch(ignoring(isAlreadyExists))) ?? object;
     const stored = await (before === undefined
       ? kube.create(object, options)
       : kube.replace(object, options));
     const { uid, resourceVersion } = stored.metadata;
-    // Another join may have begun to use a new namespace, and a terminating one would fail the next try.
-    if (object.kind !== 'Namespace')
       undos.unshift({
         shown: describeKey(keyOf(object)),
         run: () =>

@@ -19,6 +19,8 @@ import { readStoredServer } from './kubeconfig.js';
 export interface JoinRequest {
   account: Account;
   grants: readonly Grant[];
+  /** Those of the applications that the account serves. */
+  namespaces: readonly string[];
   /** Drover's cluster. */
   own: KubeClient;
   target: NamedContext;
@@ -46,6 +48,11 @@ export interface JoinPlan {
   revoked: KubeObject[];
   /** The number of other tokens that stay valid. */
   oldTokens: number;
+}
+
+export interface Join {
+  request: JoinRequest;
+  plan: JoinPlan;
 }
 
 const SECRET = { apiVersion: 'v1', kind: 'Secret' };
@@ -76,6 +83,21 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
     revoked: request.revoke === true ? others : [],
     oldTokens: request.revoke === true ? 0 : others.length,
   };
+}
+
+/** The Secrets of several namespaces may have one name and lead to different clusters, which one join would make the same. */
+export function assertOneCluster(joins: readonly Join[]): void {
+  const known = joins.flatMap(({ request, plan: { secret } }) => {
+    const cluster = secret === undefined ? request.cluster : secret.before?.metadata.annotations?.[CLUSTER_ANNOTATION];
+    return cluster === undefined ? [] : { cluster, ...request.account.secret };
+  });
+  const [first] = known;
+  const other = known.find(({ cluster }) => cluster !== first?.cluster);
+  if (other !== undefined)
+    throw new CliError(
+      `Secret ${other.name} leads to different clusters in the namespaces ${first?.namespace} and ${other.namespace}`,
+      { hints: ['join each of them with -n NAMESPACE; nothing was changed'] },
+    );
 }
 
 function assertOwn(present: KubeObject | undefined, { name }: Account, where: string): void {

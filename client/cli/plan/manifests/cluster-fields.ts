@@ -29,7 +29,7 @@ export async function findFieldProblems(
   const openApi = createOpenApi(kube, buildShapes);
   const found = new Map<unknown, Problem[]>();
   for (const { kind, object, namespace } of objects) {
-    if (kind === 'DRPlan')
+    if (kind === 'DRPlan' || kind === 'DRApplication')
       found.set(object, await findAccountProblems(kube, { object, namespace, accounts }));
     if (kind !== 'DRWorkflow' || errorsOf(validateWorkflow(object)).length > 0) continue;
     const workflow = object as unknown as DRWorkflow;

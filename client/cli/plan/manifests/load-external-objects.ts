@@ -1,5 +1,5 @@
-import type { DRPlan } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
+import { listDefinitions } from './applications.js';
 import { findFieldProblems } from './cluster-fields.js';
 import { findOverrideSources } from './cluster-overrides.js';
 import type { FileObject } from './objects.js';
@@ -17,9 +17,7 @@ export async function loadExternalObjects(
   accounts: ReadonlySet<string> = new Set(),
 ): Promise<ExternalObjects> {
   const { plans, workflows, workflow } = await fetchReferencedObjects(kube, objects);
-  const written = objects.flatMap(({ kind, object }) =>
-    kind === 'DRPlan' ? [object as unknown as DRPlan] : [],
-  );
+  const written = listDefinitions(objects).plans;
   const overrides = await findOverrideSources(kube, [...written, ...plans.values()], workflow);
   const fields = await findFieldProblems(kube, objects, accounts);
   return {

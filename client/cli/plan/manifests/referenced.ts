@@ -5,6 +5,7 @@ import type { WorkflowSpecLookup } from '../../../../api/plan/order/nested-plans
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { keyFor } from '../resources.js';
+import { listDefinitions } from './applications.js';
 import { createFileSet } from './file-set.js';
 import type { FileObject } from './objects.js';
 import { listWorkflowReferences } from '../../../../api/plan/workflow-references.js';
@@ -61,7 +62,7 @@ export async function fetchReferencedObjects(
       continue;
     await fetchPlan(namespace, planRef);
   }
-  const queue = [...plansAmong(objects), ...plans.values()];
+  const queue = [...listDefinitions(objects).plans, ...plans.values()];
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     const { namespace = 'default' } = next.metadata;
     await fetchWorkflows({ namespace, spec: next.spec });
@@ -72,8 +73,3 @@ export async function fetchReferencedObjects(
   }
   return { plans, workflows, workflow: known.workflow };
 }
-
-const plansAmong = (objects: readonly FileObject[]): DRPlan[] =>
-  objects.flatMap(({ kind, namespace, name, object }) =>
-    kind === 'DRPlan' ? [{ metadata: { namespace, name }, spec: object.spec } as DRPlan] : [],
-  );

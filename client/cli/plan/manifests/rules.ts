@@ -1,8 +1,10 @@
 /** Validation rules for each kind. They use the same functions as the admission webhook and the bridge. */
 import { isObject } from '../../../../api/core/json.js';
-import { downgradeProblem, errorsOf, rejectMistakes, type Problem } from '../../../../api/core/problem.js';
+import { dedupeProblems, downgradeProblem, errorsOf, rejectMistakes, type Problem } from '../../../../api/core/problem.js';
 import { validateSpecSchema } from '../../../../api/core/schemas/spec-problems.js';
 import { asWarning } from '../../../../api/core/warning.js';
+import type { DRApplication } from '../../../../api/plan/application/schema.js';
+import { validateApplication } from '../../../../api/plan/application/validate.js';
 import type { DrKind } from '../../../../api/plan/kind-names.js';
 import { describeUnfencedDrill } from '../../../../api/plan/drill/fenced.js';
 import { readableWorkflows, readPlanDefinition } from '../../../../api/plan/mistakes/definition.js';
@@ -22,6 +24,7 @@ import {
   validateWorkflow,
   listPlanOverrides,
 } from '../../../../api/plan/validate/index.js';
+import { expandApplication, isApplication, listDefinitions, relocateToEntry } from './applications.js';
 import type { FileSet } from './file-set.js';
 import { type FileObject, isDrObject } from './objects.js';
 import { listWorkflowReferences } from '../../../../api/plan/workflow-references.js';
@@ -54,9 +57,8 @@ export function createManifestValidator(
 ): ManifestValidator {
   const known = new Map<DRWorkflow, readonly Problem[]>();
   const used = new Set(
-    objects
-      .filter(({ kind }) => kind === 'DRPlan')
-      .flatMap(({ namespace, object }) => listWorkflowReferences({ namespace, spec: object.spec }))
+    listDefinitions(objects)
+      .plans.flatMap(({ metadata: { namespace = '' }, spec }) => listWorkflowReferences({ namespace, spec }))
       .map((ref) => `${ref.namespace}/${ref.name}`),
   );
   const context: Context = {
@@ -71,6 +73,7 @@ export function createManifestValidator(
   };
   return (entry) => {
     if (entry.descriptor === TRIGGER_KIND) return rejectMistakes(checkTrigger(entry, context));
+    if (isApplication(entry)) return rejectMistakes(checkApplication(entry, context));
     const rule = isDrObject(entry) ? RULES[entry.kind] : undefined;
     return rule === undefined ? validateSpecSchema(entry.descriptor, entry.object) : rule(entry, context);
   };
@@ -89,7 +92,7 @@ function checkWorkflow({ namespace, name, object }: FileObject, context: Context
   ];
 }
 
-function checkPlan({ object }: FileObject, context: Context): Problem[] {
+function checkPlan({ object }: Pick<FileObject, 'object'>, context: Context): Problem[] {
   const { files, around: external, workflowProblems } = context;
   const { workflow, plan } = files;
   const problems = validatePlan(object, workflow, { workflowProblems, plan }).map((problem) =>
@@ -102,6 +105,24 @@ function checkPlan({ object }: FileObject, context: Context): Problem[] {
     ...checkAccount(object),
     ...(external.fields?.(object) ?? []),
   ];
+}
+
+function checkApplication(entry: FileObject, context: Context): Problem[] {
+  const { object, namespace } = entry;
+  const { plans, workflows } = expandApplication(entry);
+  const taken = [...plans, ...workflows].flatMap(({ kind = '', metadata: { name } }): Problem[] => {
+    const other = context.files.find(kind, namespace, name);
+    if (other === undefined) return [];
+    const message = `the application owns ${kind} "${name}", which ${other.source.file} defines too; remove one of the two`;
+    return [{ severity: 'error', path: 'metadata.name', reason: 'DuplicateObject', message }];
+  });
+  const own = validateApplication(object);
+  const ofPlans = plans.flatMap((plan) =>
+    checkPlan({ object: plan as unknown as FileObject['object'] }, context)
+      .filter((problem) => !own.some(({ path }) => path === problem.path))
+      .flatMap((problem) => relocateToEntry(problem, plan, object as unknown as DRApplication)),
+  );
+  return dedupeProblems([...own, ...taken, ...ofPlans, ...(context.around.fields?.(object) ?? [])]);
 }
 
 function checkExecution({ namespace, object }: FileObject, context: Context): Problem[] {

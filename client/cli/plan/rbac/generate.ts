@@ -1,6 +1,7 @@
 /** Generates the RBAC of the plans in a set of files (O12.12, O12.13). */
 import { isUnknown } from '../../../../activities/plan/preflight/needs/need.js';
 import type { RunRequirement } from '../../../../activities/plan/preflight/needs/run-needs.js';
+import { findDestination, SITE_PARAMETERS } from '../../../../api/plan/application/moves.js';
 import type { DRPlan, Parameter } from '../../../../api/plan/types.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { usageError } from '../../core/cli-error.js';
@@ -36,6 +37,12 @@ export interface GeneratedRbac {
 
 type Account = Extract<Subject, { kind: 'ServiceAccount' }>;
 
+/** A plan or an application. */
+interface Owner extends Pick<DRPlan, 'metadata'> {
+  word: string;
+  spec: Pick<DRPlan['spec'], 'serviceAccountName'>;
+}
+
 /** @throws CliError if a plan has no ServiceAccount */
 export function generateRbac(files: PlanFiles, settings: RbacSettings): GeneratedRbac {
   const rbac: GeneratedRbac = {
@@ -48,14 +55,14 @@ export function generateRbac(files: PlanFiles, settings: RbacSettings): Generate
   const { management, targets, targetGrants, advice, warnings } = rbac;
   const user: Subject | undefined =
     settings.targetUser === undefined ? undefined : { kind: 'User', name: settings.targetUser };
-  for (const [plan, requirements] of listRequirementsByPlan(files, settings.params)) {
-    const account = findAccount(plan, settings);
+  for (const { owner, requirements } of listRequirementsByOwner(files, settings.params)) {
+    const account = findAccount(owner, settings);
     // No name of a plan or namespace has a colon, so the objects of two plans never collide.
-    const name = `drover-plan:${account.namespace}:${plan.metadata.name}`;
+    const name = `drover-${owner.word}:${account.namespace}:${owner.metadata.name}`;
     const warn = (source: string, message: Warning): void =>
       void warnings.set(
         message,
-        (warnings.get(message) ?? new Set<string>()).add(`${source} of plan "${plan.metadata.name}"`),
+        (warnings.get(message) ?? new Set<string>()).add(`${source} of ${owner.word} "${owner.metadata.name}"`),
       );
     for (const found of requirements)
       if (found.kind === 'gap' && found.isAdvice === true) advice.add(found.message);
@@ -78,11 +85,32 @@ export function generateRbac(files: PlanFiles, settings: RbacSettings): Generate
   return rbac;
 }
 
-function findAccount({ metadata, spec }: DRPlan, { serviceAccount }: RbacSettings): Account {
+/** The two plans of an application share their roles. No run can change their sites, so they need no advice on those. */
+function listRequirementsByOwner(
+  files: PlanFiles,
+  params: Parameter[],
+): { owner: Owner; requirements: RunRequirement[] }[] {
+  const byPlan = listRequirementsByPlan(files, params);
+  const owned = files.applications.map((application) => {
+    const plans = files.plans.filter(
+      ({ metadata }) =>
+        metadata.namespace === application.metadata.namespace &&
+        findDestination(application, metadata.name) !== undefined,
+    );
+    const requirements = plans
+      .flatMap((plan) => byPlan.get(plan) ?? [])
+      .filter((found) => found.kind !== 'gap' || !SITE_PARAMETERS.includes(found.parameter ?? ''));
+    for (const plan of plans) byPlan.delete(plan);
+    return { owner: { ...application, word: 'application' }, requirements };
+  });
+  return [...[...byPlan].map(([plan, requirements]) => ({ owner: { ...plan, word: 'plan' }, requirements })), ...owned];
+}
+
+function findAccount({ word, metadata, spec }: Owner, { serviceAccount }: RbacSettings): Account {
   const name = spec.serviceAccountName ?? serviceAccount;
   if (name === undefined)
     throw usageError(
-      `plan "${metadata.name}" does not specify a ServiceAccount`,
+      `${word} "${metadata.name}" does not specify a ServiceAccount`,
       "set spec.serviceAccountName, or pass the installation's default with --service-account NAME",
     );
   return { kind: 'ServiceAccount', name, namespace: metadata.namespace ?? 'default' };
@@ -91,7 +119,7 @@ function findAccount({ metadata, spec }: DRPlan, { serviceAccount }: RbacSetting
 /** Returns the grants by target. Those of the management cluster have none. */
 function collectGrants(
   requirements: readonly RunRequirement[],
-  { manifests }: PlanFiles,
+  { crds }: PlanFiles,
   warn: (source: string, message: Warning) => void,
 ): Map<string | undefined, Grant[]> {
   const byTarget = new Map<string | undefined, Grant[]>();
@@ -109,7 +137,7 @@ function collectGrants(
       continue;
     }
     const grants = byTarget.get(found.target) ?? [];
-    grants.push(...deriveGrants(found.need, manifests, (message) => warn(found.source, message)));
+    grants.push(...deriveGrants(found.need, crds, (message) => warn(found.source, message)));
     byTarget.set(found.target, grants);
   }
   return byTarget;

@@ -2,6 +2,7 @@
 import { isUnknown } from '../../../../activities/plan/preflight/needs/need.js';
 import { listRunRequirements } from '../../../../activities/plan/preflight/needs/run-needs.js';
 import type { RunRequirement } from '../../../../activities/plan/preflight/needs/run-needs.js';
+import type { DRApplication } from '../../../../api/plan/application/schema.js';
 import { MAX_NESTING } from '../../../../api/plan/order/nesting.js';
 import { takeSnapshot } from '../../../../api/plan/snapshot/snapshot.js';
 import type {
@@ -13,6 +14,7 @@ import type {
 } from '../../../../api/plan/types.js';
 import { CliError } from '../../core/cli-error.js';
 import { EXIT } from '../../core/exit-codes.js';
+import { listDefinitions } from '../manifests/applications.js';
 import { validateFileObjects } from '../manifests/check.js';
 import { NO_EXTERNAL_OBJECTS } from '../manifests/external-objects.js';
 import { selectDroverObjects } from '../manifests/objects.js';
@@ -20,11 +22,12 @@ import { parseManifests } from '../manifests/parse.js';
 import type { SourceFault, SourceText } from '../manifests/sources.js';
 
 export interface PlanFiles {
+  /** With those that the applications own. */
   plans: DRPlan[];
   workflows: DRWorkflow[];
+  applications: DRApplication[];
   executions: DRPlanExecution[];
-  /** All objects, of any kind. */
-  manifests: Record<string, unknown>[];
+  crds: Record<string, unknown>[];
 }
 
 /** @throws CliError if the files are invalid or have no plan */
@@ -50,17 +53,18 @@ export function readPlanFiles(
     });
   const select = <T>(kind: string): T[] =>
     objects.filter((one) => one.kind === kind).map(({ object }) => object as T);
-  const plans = select<DRPlan>('DRPlan');
+  const { plans, workflows } = listDefinitions(objects);
   if (plans.length === 0)
-    throw new CliError('the files contain no DRPlan', {
-      hints: ['pass the files of a plan and of its workflows'],
+    throw new CliError('the files contain no DRPlan or DRApplication', {
+      hints: ['pass the files of a plan or an application, and of its workflows'],
       exitCode: EXIT.invalid,
     });
   return {
     plans,
-    workflows: select('DRWorkflow'),
+    workflows,
+    applications: select('DRApplication'),
     executions: select('DRPlanExecution'),
-    manifests: manifests.map(({ value }) => value),
+    crds: manifests.map(({ value }) => value).filter(({ kind }) => kind === 'CustomResourceDefinition'),
   };
 }
 

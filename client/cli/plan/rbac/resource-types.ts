@@ -37,7 +37,7 @@ const CLUSTER_SCOPED = new Map<string, readonly string[]>(
   }),
 );
 
-/** Other kinds that handlers read or generated plans write, with whether they are namespaced. */
+/** Other kinds that handlers read or plans often write, with whether they are namespaced. */
 const OTHER_KINDS = new Map([
   ['Application.argoproj.io', true],
   ['HelmRelease.helm.toolkit.fluxcd.io', true],

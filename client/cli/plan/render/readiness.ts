@@ -1,3 +1,4 @@
+import { withoutControls } from '../../../../api/core/text.js';
 import { isCoverageGap } from '../../../../api/plan/schema/coverage.js';
 import {
   findEmergencyCheck,
@@ -11,6 +12,7 @@ import type { Style } from '../../core/render/style.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
+import type { ApplicationVerdict } from '../application-verdict.js';
 import { describeForecast } from './forecast.js';
 import { findEffectsHold } from '../../../../api/plan/read-back/names.js';
 
@@ -74,6 +76,24 @@ export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; 
     ...describeForecast(outage).map((line) => line && `  ${line}`),
   ];
 }
+
+/** What the application of a plan adds to its checks. Its message names only the first gaps. */
+export function describeVerdict({ name, status, reason, message, gaps }: ApplicationVerdict, style: Style): string[] {
+  const details = [...(reason === 'HasGaps' ? [] : [message]), ...gaps.filter((gap) => reason === 'HasGaps' || !message.includes(gap))];
+  return [
+    '',
+    `${style.dim(`Application ${name} ready:`)} ${toneOf(style, status)(oneLine(`${status} (${reason})`))}`,
+    ...details.flatMap((text) => withoutControls(text).split('\n')).map((line) => `  ${line}`),
+  ];
+}
+
+export const renderVerdicts = (verdicts: readonly ApplicationVerdict[]): string[] =>
+  renderTextTable(
+    ['APPLICATION', 'READY', 'REASON', 'MESSAGE'],
+    verdicts.map(({ namespace, name, status, reason, message }) =>
+      [`${namespace}/${name}`, status, reason, message].map(oneLine),
+    ),
+  );
 
 /** The MESSAGE cell of a valid plan that is not ready. */
 export function summarizeReadinessProblem(plan: Pick<DRPlan, 'status'>): string {

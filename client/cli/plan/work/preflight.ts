@@ -6,6 +6,7 @@ import type { PreflightFinding } from '../../../../activities/plan/preflight/pre
 import { CliError, usageError } from '../../core/cli-error.js';
 import { type CommandContext, temporalAddress } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
+import { listDefinitions } from '../manifests/applications.js';
 import { selectDroverObjects } from '../manifests/objects.js';
 import { parseManifests } from '../manifests/parse.js';
 import { readManifestSources, readStdin } from '../manifests/sources.js';
@@ -16,7 +17,7 @@ import { preflightPlan, type PreflightReport } from '../preflight.js';
 import { fallBackToPreview } from '../preview.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
-import { getObject } from '../resources.js';
+import { getCurrentPlan } from '../current-plan.js';
 import { parsePlanArgument } from '../name-argument.js';
 import { describeForecast } from '../render/forecast.js';
 
@@ -52,7 +53,7 @@ export async function runPreflightCommand(
   const plan =
     fromFiles.plans.find(
       ({ metadata }) => metadata.name === name && metadata.namespace === cluster.namespace,
-    ) ?? (await getObject(cluster.kube, 'DRPlan', cluster.namespace, name, context.formatCommand));
+    ) ?? (await getCurrentPlan(context, cluster, name));
   const request = {
     plan,
     workflows: fromFiles.workflows,
@@ -119,9 +120,7 @@ async function readPlanFiles(
     parsed.flatMap((file) => file.objects),
     namespace,
   );
-  const of = <T>(kind: string): T[] =>
-    objects.filter((entry) => entry.kind === kind).map(({ object }) => object as T);
-  return { plans: of<DRPlan>('DRPlan'), workflows: of<DRWorkflow>('DRWorkflow') };
+  return listDefinitions(objects);
 }
 
 const withoutWrites = ({ writes: _, ...action }: ActionPreflight): Omit<ActionPreflight, 'writes'> => action;

@@ -1,6 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../../../api/core/duration.js';
+import { countOf } from '../../../../api/core/text.js';
+import { movePlanName } from '../../../../api/plan/application/moves.js';
+import type { Move } from '../../../../api/plan/application/next-move.js';
 import {
   CHECK_READINESS_ANNOTATION,
   findRecoveryReady,
@@ -8,17 +11,23 @@ import {
 } from '../../../../api/plan/readiness/names.js';
 import type { DRPlan } from '../../../../api/plan/types.js';
 import { isForbidden } from '../../../../kube/error.js';
+import { mapWithLimit } from '../../../../runtime/concurrency.js';
 import { READINESS_TIMEOUT_MS } from '../../../../workflows/plan/contract/readiness.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
-import type { CommandContext } from '../../core/context.js';
+import { inNamespace, type CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
+import { withProgress } from '../../core/progress.js';
 import { oneLine } from '../../core/render/text.js';
+import { readApplicationVerdict, type ApplicationVerdict } from '../application-verdict.js';
+import { getCurrentPlan } from '../current-plan.js';
+import type { GroupOptions } from '../moves/group-flags.js';
+import { selectMoves } from '../moves/group.js';
 import { parsePlanArgument } from '../name-argument.js';
 import { describePreviewEnd, runPreview } from '../preview.js';
-import { describeReadiness } from '../render/readiness.js';
+import { describeReadiness, describeVerdict, renderVerdicts } from '../render/readiness.js';
 import { getObject, keyFor } from '../resources.js';
 import { findEffectsHold } from '../../../../api/plan/read-back/names.js';
 
@@ -30,6 +39,7 @@ export interface ReadyOptions {
 
 const POLL_MS = 300;
 const PROGRESS_MS = 15_000;
+const CONCURRENT_CHECKS = 8;
 
 /** Prints a plan's readiness checks. Exits with code 1 unless the plan is ready. */
 export async function showReadiness(
@@ -40,12 +50,22 @@ export async function showReadiness(
   const name = parsePlanArgument(text);
   const { terminal } = context;
   const cluster = await context.openCluster();
-  const read = (): Promise<DRPlan> => readCheckedPlan(context, cluster, name);
-  let plan = await read();
-  if (options.now === true) plan = await evaluateNow(context, cluster, { plan, read });
+  const first = assertHasChecks(context, await getCurrentPlan(context, cluster, name));
+  if (options.now === true) {
+    assertNotLocked(first);
+    terminal.note(`checking plan ${cluster.namespace}/${name}`);
+  }
+  const { plan, application } = await withProgress(terminal, describeWait(context), async () =>
+    readApplicationVerdict(
+      cluster.kube,
+      options.now === true ? await evaluateNow(context, cluster, first) : first,
+    ),
+  );
   const condition = findRecoveryReady(plan);
   if (options.output === undefined) {
     for (const line of describeReadiness(plan, { style: terminal.outStyle, now: context.now() }))
+      terminal.out(line);
+    for (const line of application === undefined ? [] : describeVerdict(application, terminal.outStyle))
       terminal.out(line);
   } else {
     const { evaluatedAt, checks = [], findings = [], coverage } = plan.status?.readiness ?? {};
@@ -59,12 +79,70 @@ export async function showReadiness(
         findings,
         coverage,
         effects: findEffectsHold(plan.status),
+        application,
       },
       options.output,
     );
   }
   const isUndone = findEffectsHold(plan.status)?.status === 'False';
-  return condition?.status === 'True' && !isUndone ? EXIT.ok : EXIT.invalid;
+  const isReady = condition?.status === 'True' && (application?.status ?? 'True') === 'True';
+  return isReady && !isUndone ? EXIT.ok : EXIT.invalid;
+}
+
+/** Prints whether each application that runs at a site could leave it. Exits with code 1 unless all could. */
+export async function showSiteReadiness(
+  context: CommandContext,
+  selection: GroupOptions,
+  options: ReadyOptions,
+): Promise<number> {
+  const { terminal } = context;
+  const { moves } = await selectMoves(context, selection);
+  const cluster = await context.openCluster();
+  const leaving = moves.filter(({ application, to }) => application.status?.activeSite !== to);
+  let done = 0;
+  const check = async ({ application: { metadata }, to }: Move): Promise<ApplicationVerdict> => {
+    const { name, namespace = '' } = metadata;
+    const own = [inNamespace(context, namespace), { ...cluster, namespace }] as const;
+    try {
+      const plan = await getCurrentPlan(...own, movePlanName(name, to), { isQuiet: true });
+      const isDue = options.now === true && plan.status?.currentExecution === undefined;
+      const { application } = await readApplicationVerdict(
+        cluster.kube,
+        isDue ? await evaluateNow(...own, plan) : plan,
+      );
+      if (application === undefined) throw new CliError('it has been deleted, or does not own its plan');
+      return application;
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+      return { namespace, name, status: 'False', reason: 'NotEvaluated', message: error.message, gaps: [] };
+    } finally {
+      done += 1;
+    }
+  };
+  const verdicts = await withProgress(
+    terminal,
+    () => `checked ${done} of ${countOf(leaving.length, 'application')}`,
+    () => mapWithLimit(leaving, CONCURRENT_CHECKS, check),
+  );
+  if (options.output !== undefined) await printValue(terminal, { applications: verdicts }, options.output);
+  else for (const line of renderVerdicts(verdicts)) terminal.out(line);
+  const ready = verdicts.filter(({ status }) => status === 'True').length;
+  const away = moves.length - leaving.length;
+  terminal.note(
+    `${ready} of ${countOf(leaving.length, 'application')} can leave ${selection.from}${away === 0 ? '' : `; ${away} more run at their other site`}`,
+  );
+  return ready === leaving.length ? EXIT.ok : EXIT.invalid;
+}
+
+/** A check usually takes a few seconds, so only a longer wait names what it needs. */
+function describeWait({ now }: CommandContext): () => string | undefined {
+  const began = now();
+  let reported = began;
+  return () => {
+    if (now() - reported < PROGRESS_MS) return undefined;
+    reported = now();
+    return `waiting for the bridge and a worker (${formatDuration(reported - began)})`;
+  };
 }
 
 async function readCheckedPlan(
@@ -72,7 +150,11 @@ async function readCheckedPlan(
   { kube, namespace }: ClusterConnection,
   name: string,
 ): Promise<DRPlan> {
-  const plan = await getObject(kube, 'DRPlan', namespace, name, context.formatCommand);
+  return assertHasChecks(context, await getObject(kube, 'DRPlan', namespace, name, context.formatCommand));
+}
+
+function assertHasChecks(context: CommandContext, plan: DRPlan): DRPlan {
+  const { name } = plan.metadata;
   if (hasReadinessChecks(plan.spec)) return plan;
   const effects = findEffectsHold(plan.status);
   if (effects?.status === 'False')
@@ -93,27 +175,20 @@ async function readCheckedPlan(
 async function evaluateNow(
   context: CommandContext,
   cluster: ClusterConnection,
-  { plan: first, read }: { plan: DRPlan; read: () => Promise<DRPlan> },
+  first: DRPlan,
 ): Promise<DRPlan> {
-  const { terminal, now, formatCommand } = context;
+  const { now, formatCommand } = context;
   const { name } = first.metadata;
-  assertNotLocked(first);
-  terminal.note(`checking plan ${cluster.namespace}/${name}`);
   let plan = await requestEvaluation(context, cluster, first);
   const began = now();
-  let reported = began;
   while (!isAnswered(plan)) {
     if (now() - began > READINESS_TIMEOUT_MS) {
       throw new CliError(`the evaluation of plan "${name}" has no result after 15 minutes`, {
         hints: [`check that a bridge and a worker are running: ${formatCommand('status')}`],
       });
     }
-    if (now() - reported >= PROGRESS_MS) {
-      reported = now();
-      terminal.note(`waiting for the bridge and a worker (${formatDuration(reported - began)})`);
-    }
     await sleep(POLL_MS);
-    plan = await read();
+    plan = await readCheckedPlan(context, cluster, name);
     assertNotLocked(plan);
   }
   return plan;

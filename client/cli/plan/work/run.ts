@@ -17,7 +17,8 @@ import { parseParams } from '../params.js';
 import { buildProposalSpec, type ProposalOptions } from '../proposal-options.js';
 import { preflightPlan } from '../preflight.js';
 import { fallBackToPreview } from '../preview.js';
-import { getObject, keyFor } from '../resources.js';
+import { getCurrentPlan } from '../current-plan.js';
+import { keyFor } from '../resources.js';
 import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
 import { describeProblems } from '../../../../api/core/problem.js';
 import { asWarning, type Warning } from '../../../../api/core/warning.js';
@@ -57,7 +58,7 @@ export async function executePlanCommand(
   const approval = buildProposalSpec(options);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const plan = await getObject(kube, 'DRPlan', namespace, planName, context.formatCommand);
+  const plan = await getCurrentPlan(context, cluster, planName);
   assertPlanCanStart(plan, options, context);
   await assertParametersAreKnown(kube, plan, params);
 
