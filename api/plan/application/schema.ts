@@ -30,7 +30,7 @@ const entryFields = {
 const dataEntrySchema = z
   .object({
     ...entryFields,
-    covers: objectList('The claims and workloads that hold this data').min(1),
+    covers: objectList('The claims and workloads that hold this data'),
     disposable: z.boolean().optional().describe('The data need not move, so the entry has no step.'),
   })
   .describe('Data of the application, and how it moves.');
