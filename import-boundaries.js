@@ -91,7 +91,7 @@ export const ALLOWED_IMPORTS = {
   // `drover/client`, and the code that it shares with the CLI, never connect to Temporal.
   'client/shared': ['api', 'kube'],
   'client/api': ['api', 'kube', 'client/shared'],
-  // The CLI also starts the local environment, and runs preflight checks with the worker's own code.
+  // The CLI also starts the local environment, and runs preflight checks and surveys with the worker's own code.
   'client/cli': [
     ...BASE,
     ...CONTRACTS,
@@ -100,6 +100,7 @@ export const ALLOWED_IMPORTS = {
     'client/shared',
     'activities/core/egress.ts',
     'activities/plan/preflight',
+    'activities/plan/actions/workloads',
     'crd-bridge/plan/objectives/replication-lag.ts',
     'activities/plan/actions/clusternet/child-cluster.ts',
     'activities/plan/actions/clusternet/override-sources.ts',

@@ -9,12 +9,10 @@ const HARMFUL: Record<string, string[]> = {
   'All systems': [],
   'DR plans': [
     'CommandMayRun',
-    'CronJobRunsTwice',
     'DefinitionsDiffer',
     'DrillOverlap',
     'DuplicateParameter',
     'EqualPriority',
-    'GitOpsNotSuspended',
     'HasMistakes',
     'IgnoredField.inRollback',
     'IgnoredField.waitReady',

@@ -18,7 +18,7 @@ describe.each(BACKUPS)('the archive in %s', (sample) => {
 
 it.each(releasesWith('backup-generated-plans'))(
   'the runs of the plans that release $name generated still wait, owe steps or are reversed',
-  async ({ folder }) => {
+  async ({ folder, name }) => {
     const { objects } = await readBackup(join(folder, 'backup-generated-plans', 'drover.tar'));
     const states = (objects.drplanexecutions as DRPlanExecution[]).map((run) => [
       `${run.metadata.namespace}/${run.metadata.name}`,
@@ -26,7 +26,7 @@ it.each(releasesWith('backup-generated-plans'))(
     ]);
     expect(Object.fromEntries(states)).toEqual({
       'moved-dr/failover': ['Succeeded', undefined, 0],
-      'owing-dr/failover': ['Succeeded', undefined, 4],
+      'owing-dr/failover': ['Succeeded', undefined, name === '0.4.0' ? 4 : 1],
       'returned-dr/failover': ['Succeeded', 'failback', 0],
       'returned-dr/failback': ['Succeeded', undefined, 0],
       'waiting-dr/failover': ['Approval', undefined, 0],

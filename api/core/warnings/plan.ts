@@ -663,30 +663,15 @@ export const PLAN_WARNINGS = {
     'A name is known only in a run, so a generated rule covers all objects of its kind.',
     "The plan's account may use them all in that namespace. Secrets never get such a rule.",
   ],
-  StandbyLacksWorkload: [
+  ApplicationGap: [
     'Harmless',
-    '`drover init` finds a workload that the standby lacks.',
-    'Both plans fail, and readiness reports that.',
-  ],
-  CronJobRunsTwice: [
-    'WrongResult',
-    'A CronJob is active on both sites, or has no `startingDeadlineSeconds`.',
-    'A scheduled Job runs on both sites.',
-  ],
-  GitOpsNotSuspended: [
-    'WrongResult',
-    'A GitOps tool manages a workload, and the generated plan cannot suspend it.',
-    'Its next sync can start the stopped site again.',
-  ],
-  GitOpsStaysSuspended: [
-    'Harmless',
-    'A generated plan leaves a GitOps object suspended.',
-    'Commits are not applied on that site until a user resumes it.',
+    '`drover init` finds a gap, such as a workload that the standby lacks.',
+    'The application is not Ready, and a Planned run is refused.',
   ],
   FileKept: [
     'Harmless',
-    "`drover init` finds a file with a user's edits.",
-    'It does not write the file, and exits with an error.',
+    '`drover init` converts generated steps that a user has edited.',
+    'The application stops and starts the workloads with its own steps. A copy of the file keeps the edits.',
   ],
   TargetMoved: [
     'Harmless',

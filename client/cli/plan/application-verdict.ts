@@ -2,7 +2,7 @@
 import { findOwningApplication, movePlanName } from '../../../api/plan/application/moves.js';
 import { APPLICATION_TYPE } from '../../../api/plan/application/names.js';
 import { judgeApplication, type ReadyVerdict } from '../../../api/plan/application/ready.js';
-import type { DRApplication } from '../../../api/plan/application/schema.js';
+import type { DRApplication, SiteGap } from '../../../api/plan/application/schema.js';
 import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
@@ -14,7 +14,7 @@ import { keyFor } from './resources.js';
 export interface ApplicationVerdict extends ReadyVerdict {
   namespace: string;
   name: string;
-  gaps: string[];
+  gaps: SiteGap[];
 }
 
 interface Reading {
@@ -55,7 +55,7 @@ async function readOnce(kube: KubeClient, known: DRPlan): Promise<Reading> {
   const getsSurveys = !['InvalidSpec', 'NameTaken', 'PlanInvalid', 'Moving', 'Stale'].includes(verdict.reason);
   return {
     plan,
-    application: { namespace, name, ...verdict, gaps: gaps.map(({ message }) => message) },
+    application: { namespace, name, ...verdict, gaps },
     isPending: getsSurveys && (verdict.reason === 'NotEvaluated' || isBehind || isUnchecked),
   };
 }

@@ -15,7 +15,7 @@ const STOPPED = { web: 0, db: 0 };
 const openSite = ({ dataDir }: Cli, site: Site) =>
   openLocalCluster(dataPaths(simClusterDir(dataPaths(dataDir), site)).kubeconfig);
 
-/** A namespace on both sites, and its generated plans. The StatefulSet gives them an Approval. */
+/** A namespace on both sites, and what `init` writes for it: plans in 0.4.0, and an application since. The StatefulSet gives them an Approval. */
 function applicationOf(cli: Cli, app: string) {
   const namespace = ['-n', `${app}-dr`];
   const execution = (name: string) => [`drplanexecution/${name}`, ...namespace];
@@ -33,6 +33,7 @@ function applicationOf(cli: Cli, app: string) {
     await cli.run('init', folder, '--from-namespace', app, '--primary', 'site-a', '--standby', 'site-b');
     for (const site of SITES) await cli.run('join', site, '--from-context', site, '-f', folder, '--yes');
     await cli.run('kubectl', 'apply', '-f', folder);
+    await cli.run('ready', `${app}-to-site-b`, '--now', ...namespace);
     await cli.waitFor('.status.phase', 'Ready', 'drplan', '--all', ...namespace);
   }
 

@@ -31,7 +31,7 @@ drover init dr --from-namespace shop --primary site-a --standby site-b
 drover join site-a --from-context site-a -f dr
 drover join site-b --from-context site-b -f dr
 kubectl apply -f dr
-kubectl -n shop-dr wait --for condition=Ready drplans --all --timeout 1m
+drover ready shop-to-site-b --now -n shop-dr
 drover down --site site-a
 `;
 const AWAIT_APPROVAL = waitFor('failover', 'waitingFor', 'Approval', '-n shop-dr');

@@ -180,7 +180,7 @@ drover cancel second`,
   {
     page: 'docs/start/protect.md',
     files: { 'shop.yaml': 0 },
-    steps: ['up --sites', 'init', 'join', 'down --site', 'up', 'run'].map((words) => ({
+    steps: ['up --sites', 'init', 'join', 'down --site', 'up', 'failover'].map((words) => ({
       begins: `drover ${words}`,
     })),
   },

@@ -8,11 +8,15 @@ type InitOptions = InitNamespaceOptions & { operator?: boolean; recipe?: string 
 const listNamespaceOptions = (): Option[] => [
   new Option(
     '--from-namespace <name>',
-    'write the plans that move this namespace between two clusters instead',
-  ),
+    'write an application that moves this namespace between two clusters instead (repeat it to add namespaces)',
+  )
+    .argParser(collectRepeatedOption)
+    .conflicts(['allNamespaces', 'selector']),
+  new Option('-A, --all-namespaces', 'write one application for each of all namespaces that run on one cluster'),
+  new Option('-l, --selector <labels>', 'like --all-namespaces, for the namespaces that you select by label'),
   new Option('--primary <context>', 'kubeconfig context of the cluster on which it normally runs'),
   new Option('--standby <context>', 'kubeconfig context of the cluster on which it has zero replicas'),
-  new Option('--exclude <kind/name>', 'leave this workload out of the plans (repeatable)').argParser(
+  new Option('--exclude <kind/name>', 'let moves leave this workload alone; NAMESPACE/KIND/NAME works too (repeatable)').argParser(
     collectRepeatedOption,
   ),
   new Option(
@@ -27,15 +31,16 @@ const listNamespaceOptions = (): Option[] => [
     '--system-namespace <name>',
     'namespace in which Drover is installed (env: DROVER_NAMESPACE; default: drover-system)',
   ),
-  readSecretsOption(),
+  // Scripts for 0.4.0 pass it. The checks of an application read no Secret.
+  readSecretsOption().hideHelp(),
 ];
 
 export function addInit(program: Command, perform: CommandRunner): void {
   const command = program
     .command('init')
-    .summary('generate the plans for a namespace, a recipe or a starter')
+    .summary('write the application for a namespace, a recipe or a starter')
     .description(
-      'Write 00-rbac.yaml, 10-workflow.yaml, 20-plan.yaml and 30-execution.yaml, which run unchanged in the local environment and on a cluster. Their JSON Schemas are written to .schemas, so that an editor with yaml-language-server can complete and validate the fields; commit that directory with the files. If any of the files exists, nothing is written.\n\nWith --from-namespace, read the application from two clusters, change neither, and write workflows, a plan for each direction and RBAC for the namespace NAME-dr, or that of -n. Run again, it prints the difference, updates the files that you have not edited, and exits with 1 if an edited one lacks a change.',
+      'Write 00-rbac.yaml, 10-workflow.yaml, 20-plan.yaml and 30-execution.yaml, which run unchanged in the local environment and on a cluster. Their JSON Schemas are written to .schemas, so that an editor with yaml-language-server can complete and validate the fields; commit that directory with the files. If any of the files exists, nothing is written.\n\nWith --from-namespace, read the application from two clusters, change neither, and write a DRApplication and its RBAC for the namespace NAME-dr, or that of -n. Run again, it only adds what is missing, such as an entry for a new claim. It converts the plans that release 0.4.0 generated in the directory.',
     )
     .argument('[dir]', 'directory to write to; it is created if it is missing', '.')
     .option('--operator', 'write a small operator project for the task-flow kit instead')
@@ -58,6 +63,7 @@ export function addInit(program: Command, perform: CommandRunner): void {
   );
   addExamples(command, [
     ['init dr --from-namespace shop --primary east --standby west', 'protect a namespace on two clusters'],
+    ['init dr -l dr=yes --primary east --standby west', 'protect each namespace with a label'],
     ['init', 'generate the files in the current directory'],
     ['init dr/shop', 'generate the files in a new directory'],
     ['init --recipe scale-down', 'write a recipe with the RBAC that it needs'],

@@ -1,4 +1,6 @@
 /** Finds out what `drover join` must change. It only reads. */
+import { groupOf } from '../../../../api/plan/effects/targets.js';
+import { SYNCER_TYPES } from '../../../../api/plan/gitops.js';
 import { keyOf, type KubeClient } from '../../../../kube/client.js';
 import { ignoring, isForbidden } from '../../../../kube/error.js';
 import { describeKey, type KubeObject } from '../../../../kube/object.js';
@@ -56,6 +58,7 @@ export interface Join {
 }
 
 const SECRET = { apiVersion: 'v1', kind: 'Secret' };
+const SYNCER_GROUPS = new Set(Object.values(SYNCER_TYPES).map(({ apiVersion }) => groupOf(apiVersion)));
 
 /** @throws CliError if an object belongs to something else, or a namespace is missing */
 export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
@@ -129,14 +132,21 @@ async function assertOnlyName({ own, account, cluster, target }: JoinRequest): P
     );
 }
 
-async function listChanges({ account, grants, target: { kube, context } }: JoinRequest): Promise<Change[]> {
+async function listChanges({ account, grants, namespaces, target: { kube, context } }: JoinRequest): Promise<Change[]> {
+  const missing: string[] = [];
   for (const name of new Set(grants.flatMap(({ namespace }) => namespace ?? [])))
-    if ((await kube.get({ apiVersion: 'v1', kind: 'Namespace', name })) === undefined)
-      throw new CliError(`the plans act in namespace "${name}", which context "${context}" does not have`, {
-        hints: ['check --from-context, or create the namespace; nothing was changed'],
-      });
+    if ((await kube.get({ apiVersion: 'v1', kind: 'Namespace', name })) === undefined) missing.push(name);
+  // An application lists the syncers of both sites, which may use different tools.
+  const needed = grants.find(
+    ({ namespace = '', group }) => missing.includes(namespace) && !(namespaces.length > 0 && SYNCER_GROUPS.has(group)),
+  );
+  if (needed !== undefined)
+    throw new CliError(`the plans act in namespace "${needed.namespace}", which context "${context}" does not have`, {
+      hints: ['check --from-context, or create the namespace; nothing was changed'],
+    });
   const changes: Change[] = [];
-  for (const wanted of listAccountObjects(account, grants)) {
+  const possible = grants.filter(({ namespace = '' }) => !missing.includes(namespace));
+  for (const wanted of listAccountObjects(account, possible)) {
     const before = await kube.get(keyOf(wanted));
     // All accounts share their namespace, which is only used.
     if (wanted.kind !== 'Namespace') assertOwn(before, account, `context "${context}"`);

@@ -1,4 +1,5 @@
 import { withoutControls } from '../../../../api/core/text.js';
+import { formatGitLines } from '../../../../api/plan/gitops.js';
 import { isCoverageGap } from '../../../../api/plan/schema/coverage.js';
 import {
   findEmergencyCheck,
@@ -79,21 +80,24 @@ export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; 
 
 /** What the application of a plan adds to its checks. Its message names only the first gaps. */
 export function describeVerdict({ name, status, reason, message, gaps }: ApplicationVerdict, style: Style): string[] {
-  const details = [...(reason === 'HasGaps' ? [] : [message]), ...gaps.filter((gap) => reason === 'HasGaps' || !message.includes(gap))];
+  const details = [...(reason === 'HasGaps' ? [] : [message]), ...gaps.map((gap) => gap.message).filter((text) => reason === 'HasGaps' || !message.includes(text))];
   return [
     '',
     `${style.dim(`Application ${name} ready:`)} ${toneOf(style, status)(oneLine(`${status} (${reason})`))}`,
-    ...details.flatMap((text) => withoutControls(text).split('\n')).map((line) => `  ${line}`),
+    ...details.map((text) => `  ${oneLine(text)}`),
+    ...formatGitLines(gaps).map(withoutControls),
   ];
 }
 
-export const renderVerdicts = (verdicts: readonly ApplicationVerdict[]): string[] =>
-  renderTextTable(
+export const renderVerdicts = (verdicts: readonly ApplicationVerdict[]): string[] => [
+  ...renderTextTable(
     ['APPLICATION', 'READY', 'REASON', 'MESSAGE'],
     verdicts.map(({ namespace, name, status, reason, message }) =>
       [`${namespace}/${name}`, status, reason, message].map(oneLine),
     ),
-  );
+  ),
+  ...formatGitLines(verdicts.flatMap(({ gaps }) => gaps)).map(withoutControls),
+];
 
 /** The MESSAGE cell of a valid plan that is not ready. */
 export function summarizeReadinessProblem(plan: Pick<DRPlan, 'status'>): string {

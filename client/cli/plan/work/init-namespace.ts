@@ -1,172 +1,153 @@
-/** `drover init --from-namespace` (O12.15). */
-import { withoutControls } from '../../../../api/core/text.js';
-import { asWarning } from '../../../../api/core/warning.js';
+/** `drover init --from-namespace`, `--all-namespaces` and `--selector` (O12.15, O12.18). */
+import { countOf, formatTruncatedList } from '../../../../api/core/text.js';
+import { APPLICATION_TYPE } from '../../../../api/plan/application/names.js';
+import { listStepEntries } from '../../../../api/plan/application/plans.js';
+import type { DRApplication } from '../../../../api/plan/application/schema.js';
 import { isLabel } from '../../../../api/plan/validate/names.js';
+import { mapWithLimit } from '../../../../runtime/concurrency.js';
 import { CliError, usageError } from '../../core/cli-error.js';
-import {
-  createCommandContext,
-  inNamespace,
-  quoteShellWord,
-  type CommandContext,
-} from '../../core/context.js';
+import { NoClusterError } from '../../core/cluster.js';
+import type { CommandContext } from '../../core/context.js';
+import { findCurrentUser } from '../../core/current-user.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { printWrittenFiles } from '../../core/print-written-files.js';
-import { fieldLines } from '../../core/render/fields.js';
-import { oneLine } from '../../core/render/text.js';
+import { withProgress } from '../../core/progress.js';
+import { listObjectsOf, listTexts, readDirectory, writeDirectory, type Directory } from '../init/directory.js';
+import { draftApplication, matchesEntry, type Draft } from '../init/draft.js';
+import { findSystemNamespace, placeAccess, placeApplication } from '../init/files.js';
+import { findObstacle } from '../init/obstacles.js';
+import { openSites, renameSites, type Sites } from '../init/sites.js';
+import { describeReplacedEdits, listNextCommands, printApplications, printFiles, printLeftOut } from '../init/summary.js';
+import { findTarget, listNamespaces, type Target } from '../init/targets.js';
 import { buildProposalSpec, type ProposalOptions } from '../proposal-options.js';
-import { deriveApplication, type Application } from '../protect/application.js';
-import type { Approvers } from '../protect/approvals.js';
-import { nameAfter, namePlan } from '../protect/direction.js';
-import { generateFiles } from '../protect/manifests.js';
-import { openSites } from '../protect/open-sites.js';
-import type { Site } from '../protect/site.js';
-import { describeApplication, listWarnings } from '../protect/summary.js';
-import { updateFiles, type FileChange } from '../protect/update-files.js';
 import { defaultSystemNamespace } from '../rbac/generate.js';
-import { printWarnings } from '../rbac/warnings.js';
+import { readPlanFiles } from '../rbac/plan-files.js';
+import { describeGaps, printWarnings } from '../rbac/warnings.js';
 
 export interface InitNamespaceOptions extends ProposalOptions {
-  fromNamespace?: string;
+  fromNamespace?: string[];
+  allNamespaces?: boolean;
+  selector?: string;
   primary?: string;
   standby?: string;
   exclude?: string[];
-  readSecrets?: boolean;
   systemNamespace?: string;
 }
 
-/** Exits with 1 if an edited file lacks a change of the clusters. */
-export async function initFromNamespace(
-  context: CommandContext,
-  dir: string,
-  options: InitNamespaceOptions,
-): Promise<number> {
-  const wanted = readOptions(context, options);
-  context.terminal.note(`reading namespace ${wanted.namespace} on ${wanted.primary} and ${wanted.standby}`);
-  const { sites, user } = await openSites(context, wanted);
-  const app = deriveApplication(wanted.namespace, sites, options.exclude ?? []);
-  const settings = {
-    namespace: context.options.namespace ?? nameAfter(app.namespace, 'dr'),
-    systemNamespace: options.systemNamespace ?? defaultSystemNamespace(context.environment.env),
-    approvers: chooseApprovers(app, options, user),
-    readsSecrets: options.readSecrets === true,
-  };
-  const command = formatOwnCommand(context, { ...options, approver: settings.approvers.users });
-  const changes = await updateFiles(dir, generateFiles(app, sites, settings), command);
-  printChanges(context, dir, changes);
-  const { out, outStyle } = context.terminal;
-  for (const line of fieldLines(
-    describeApplication(app).map(([label, value]) => [label, oneLine(value)]),
-    outStyle,
-  ))
-    out(`  ${line}`);
-  printWarnings(context, listWarnings(app, sites));
-  if (changes.some(({ kind }) => kind === 'kept')) return EXIT.invalid;
-  if (changes.every(({ kind }) => kind === 'current')) return EXIT.ok;
-  out('Next:');
-  for (const next of listNextCommands(context, { app, sites, dir, ...settings })) out(`  ${next}`);
-  return EXIT.ok;
+const CONCURRENT_APPLICATIONS = 4;
+const MAX_NAMED = 10;
+
+/** Exits with 1 if it has left out a namespace that the selector names, or that it could not read or convert. */
+export async function initFromNamespace(context: CommandContext, dir: string, options: InitNamespaceOptions): Promise<number> {
+  const { terminal } = context;
+  const { fromNamespace: named, selector, exclude = [] } = options;
+  const contexts = readOptions(context, options);
+  const home = context.options.namespace;
+  const directory = await readValidDirectory(dir, home ?? 'default');
+  const systemNamespace = options.systemNamespace ?? findSystemNamespace(directory) ?? defaultSystemNamespace(context.environment.env);
+  terminal.note(`reading ${named?.join(', ') ?? 'the namespaces'} on ${contexts.primary} and ${contexts.standby}`);
+  const [sites, own] = await Promise.all([
+    openSites(context, { ...contexts, namespace: named?.[0] ?? 'default' }),
+    context.openCluster().catch((error: unknown) => {
+      if (error instanceof NoClusterError) return undefined;
+      throw error;
+    }),
+  ]);
+  const groups = named === undefined ? (await listNamespaces(sites[0], { selector, systemNamespace })).map((name) => [name]) : [named];
+  const found = groups.map((namespaces) => findTarget(directory, namespaces, { sites, home }));
+  // An application of the directory may have several of the namespaces.
+  const targets = [...new Map(found.map((target) => [target.stored ?? target, target])).values()];
+  const all = await draftAll(context, targets, sites, exclude);
+  assertExcluded(exclude, all.map(({ draft }) => draft));
+  const checked = all.map((one) => ({ ...one, obstacle: findObstacle(one.draft, one.target) }));
+  const leftOut = checked.flatMap(({ draft, obstacle }) => (obstacle === undefined ? [] : { ...obstacle, name: draft.application.metadata.name }));
+  if (named !== undefined && leftOut[0] !== undefined)
+    throw new CliError(leftOut[0].message, { hints: [...leftOut[0].hints, 'nothing was written'] });
+  const fit = checked.filter(({ obstacle }) => obstacle === undefined);
+  if (fit.length === 0) {
+    printLeftOut(context, leftOut);
+    throw new CliError('no namespace has an application that runs on one of the two clusters; nothing was written');
+  }
+  const user = (await findCurrentUser((own ?? sites[0]).kube))?.user;
+  for (const { target, draft } of fit) placeApplication(directory, target, withApprovers(draft.application, options, user));
+  const drafts = fit.map(({ draft }) => draft);
+  const rbac = placeAccess(directory, drafts.map(({ application }) => application), { namespace: home ?? 'default', systemNamespace });
+  const changed = await writeDirectory(directory);
+  printFiles(context, dir, changed);
+  printApplications(context, drafts, { asTable: named === undefined });
+  printWarnings(context, [...describeReplacedEdits(changed), ...describeGaps(rbac, { withAdvice: false })]);
+  printLeftOut(context, leftOut);
+  if (own === undefined) terminal.out("Next: repeat this command with --context for Drover's cluster, to get the commands that apply the files");
+  else for (const line of ['Next:', ...listNextCommands(context, dir, drafts).map((one) => `  ${one}`)]) terminal.out(line);
+  return leftOut.some(({ kind }) => kind === 'Failed' || (kind === 'Unfit' && selector !== undefined)) ? EXIT.invalid : EXIT.ok;
 }
 
 function readOptions(
   context: CommandContext,
-  { fromNamespace, primary, standby, systemNamespace }: InitNamespaceOptions,
-): { namespace: string; primary: string; standby: string } {
-  if (fromNamespace === undefined || primary === undefined || standby === undefined)
+  { fromNamespace, allNamespaces, selector, primary, standby, systemNamespace }: InitNamespaceOptions,
+): { primary: string; standby: string } {
+  if ((fromNamespace ?? allNamespaces ?? selector) === undefined || primary === undefined || standby === undefined)
     throw usageError(
-      '--from-namespace, --primary and --standby need each other',
+      '--primary and --standby need each other, and one of --from-namespace, --all-namespaces and --selector',
       '"kubectl config get-contexts" lists the values for --primary and --standby',
     );
-  const namespaces = {
-    '--from-namespace': fromNamespace,
-    '--system-namespace': systemNamespace,
-    '--namespace': context.options.namespace,
-  };
-  for (const [flag, value] of Object.entries(namespaces))
-    if (value !== undefined && !isLabel(value))
-      throw usageError(
-        `${flag} is ${JSON.stringify(value)}`,
-        'use a name of lowercase letters, digits and "-"',
-      );
-  return { namespace: fromNamespace, primary, standby };
+  // An unset shell variable must not select every namespace.
+  if (selector?.trim() === '') throw usageError('--selector is empty; use --all-namespaces to select every namespace');
+  const namespaces = { '--from-namespace': fromNamespace, '--system-namespace': systemNamespace, '--namespace': context.options.namespace };
+  for (const [flag, values = []] of Object.entries(namespaces))
+    for (const value of [values].flat().filter((one) => !isLabel(one)))
+      throw usageError(`${flag} is ${JSON.stringify(value)}`, 'use a name of lowercase letters, digits and "-"');
+  return { primary, standby };
 }
 
-function chooseApprovers(
-  { data, entryPoints }: Application,
-  options: ProposalOptions,
-  user: string | undefined,
-): Approvers {
+/** The rest of the command relies on the shape of the applications and plans that it finds. */
+async function readValidDirectory(dir: string, namespace: string): Promise<Directory> {
+  const directory = await readDirectory(dir);
+  if ([APPLICATION_TYPE.kind, 'DRPlan'].some((kind) => listObjectsOf(directory, kind).length > 0))
+    readPlanFiles({ texts: listTexts(directory), faults: [] }, namespace);
+  return directory;
+}
+
+function draftAll(
+  { terminal }: CommandContext,
+  targets: readonly Target[],
+  sites: Sites,
+  exclude: readonly string[],
+): Promise<{ target: Target; draft: Draft }[]> {
+  let done = 0;
+  const draftOne = async (target: Target): Promise<{ target: Target; draft: Draft }> => {
+    const { application, stored, conversion } = target;
+    const request = { application, settled: stored?.spec.namespaces ?? [], exclude, steps: conversion?.steps };
+    const draft = await draftApplication(request, renameSites(sites, application.spec.sites));
+    done += 1;
+    return { target, draft };
+  };
+  return withProgress(
+    terminal,
+    () => `read ${done} of ${countOf(targets.length, 'application')}`,
+    () => mapWithLimit(targets, CONCURRENT_APPLICATIONS, draftOne),
+  );
+}
+
+function assertExcluded(exclude: readonly string[], drafts: readonly Draft[]): void {
+  const subjects = drafts.flatMap((draft) => draft.subjects);
+  const unknown = exclude.find((entry) => !subjects.some((subject) => matchesEntry(subject, entry)));
+  if (unknown !== undefined)
+    throw usageError(
+      `--exclude is ${JSON.stringify(unknown)}, but neither cluster has that workload`,
+      `the workloads are ${formatTruncatedList(subjects, MAX_NAMED) || 'none'}`,
+    );
+}
+
+function withApprovers(application: DRApplication, options: ProposalOptions, user: string | undefined): DRApplication {
+  const { spec } = application;
   const given = buildProposalSpec(options)?.approvers;
-  if (given !== undefined || data.names.length + entryPoints.length === 0) return given ?? {};
-  if (user !== undefined) return { users: [user] };
-  throw new CliError('the plans need an approver, but the API server does not say who you are', {
+  const merge = (list: 'users' | 'groups'): string[] | undefined =>
+    given?.[list] === undefined ? spec.approvers?.[list] : [...new Set([...(spec.approvers?.[list] ?? []), ...given[list]])];
+  if (given !== undefined) return { ...application, spec: { ...spec, approvers: { users: merge('users'), groups: merge('groups') } } };
+  const entries = Object.values(listStepEntries(spec)).flat();
+  if (spec.approvers !== undefined || entries.every(({ workflowRef }) => workflowRef !== undefined)) return application;
+  if (user !== undefined) return { ...application, spec: { ...spec, approvers: { users: [user] } } };
+  throw new CliError('the application needs an approver, but the API server does not report who you are', {
     hints: ['pass --approver USER or --approver-group GROUP; nothing was written'],
   });
-}
-
-/** It names the approver, so that a colleague gets the same files. Paths on this machine are left out. */
-function formatOwnCommand({ options: global }: CommandContext, options: InitNamespaceOptions): string {
-  const flags = {
-    '--from-namespace': options.fromNamespace,
-    '--primary': options.primary,
-    '--standby': options.standby,
-    '--exclude': options.exclude,
-    '--approver': options.approver,
-    '--approver-group': options.approverGroup,
-    '--system-namespace': options.systemNamespace,
-    '--namespace': global.namespace,
-    '--context': global.context,
-  };
-  const words = Object.entries(flags).flatMap(([flag, value = []]) =>
-    [value].flat().map((one) => `${flag} ${quoteShellWord(one)}`),
-  );
-  return oneLine(
-    ['drover init DIR', ...words, ...(options.readSecrets === true ? ['--read-secrets'] : [])].join(' '),
-  );
-}
-
-function printChanges(context: CommandContext, dir: string, changes: readonly FileChange[]): void {
-  const { out } = context.terminal;
-  for (const change of changes) if ('difference' in change) out(withoutControls(change.difference).trimEnd());
-  const written = changes.filter(({ kind }) => kind === 'created' || kind === 'updated');
-  const kept = changes.filter(({ kind }) => kind === 'kept');
-  if (written.length > 0) printWrittenFiles(context, dir, written);
-  else if (kept.length === 0) out(`the files in ${dir} match the clusters`);
-  printWarnings(
-    context,
-    kept.map(({ file }) =>
-      asWarning(
-        'FileKept',
-        `${file} has your edits, so it was not written; merge the difference above into it, including the digest`,
-      ),
-    ),
-  );
-}
-
-function listNextCommands(
-  context: CommandContext,
-  {
-    app,
-    sites,
-    dir,
-    namespace,
-    readsSecrets,
-  }: { app: Application; sites: readonly Site[]; dir: string; namespace: string; readsSecrets: boolean },
-): string[] {
-  const files = `-f ${quoteShellWord(dir)}`;
-  const joins = sites.map(
-    (site) =>
-      `join ${site.name} --from-context ${quoteShellWord(site.context)} ${files}${readsSecrets ? ' --read-secrets' : ''}`,
-  );
-  const checks = sites
-    .filter((site) => site !== app.live)
-    .map((site) => `ready ${namePlan(app, site)} --now`);
-  // kubectl refuses objects of other namespaces if it gets -n.
-  const { formatCommand } = createCommandContext({
-    ...context,
-    options: { ...context.options, namespace: undefined },
-  });
-  return [
-    ...[...joins, `kubectl apply ${files}`].map(formatCommand),
-    ...checks.map(inNamespace(context, namespace).formatCommand),
-  ];
 }
