@@ -24,52 +24,70 @@ const COPY = ['from', 'to']
   )
   .join('');
 
-it("runs them, converts them while a failover is in effect, and fails back with the user's step [O12.18] [O13.2]", { timeout: 600_000 }, async () => {
-  const { stack, dir, init, away, home, apply, ready, run, readStates } = await deploy(
-    (namespace, isLive) => [
-      workload('Deployment', namespace, 'web', isLive ? 3 : 0),
-      workload('StatefulSet', namespace, 'db', Number(isLive)),
-      cronJob(namespace, 'report', !isLive),
-      { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { namespace, name: 'files' }, spec: CLAIM_SPEC },
-      service(namespace, 'LoadBalancer'),
-    ],
-    'site-b',
-    'shop',
-  );
-  const user = (await sites.cli('kubectl', 'auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}')).out;
-  await mkdir(dir);
-  for (const [name, generated] of readGeneratedFiles()) {
-    const text = generated
-      .replace(/(namespace: |kind: Namespace\nmetadata:\n {2}name: |drover-plan:)shop-dr/g, `$1${stack.namespace}`)
-      .replaceAll('alice', user)
-      .replace(/ {4}- # Drover copies no data[^]*?(?=^---)/m, COPY);
-    await writeFile(join(dir, name), text);
-  }
-  expect(await readFile(join(dir, '20-data-and-traffic.yaml'), 'utf8')).toContain('# my step');
-  await apply();
-  await stack.until(await stack.getPlan(away), ({ status }) => status?.phase === 'Ready');
-  const moved = await run(away);
-  expect(await readStates()).toEqual([STOPPED, RUNNING]);
+it(
+  "runs them, converts them while a failover is in effect, and fails back with the user's step [O12.18] [O13.2]",
+  { timeout: 600_000 },
+  async () => {
+    const { stack, dir, init, away, home, apply, ready, run, readStates } = await deploy(
+      (namespace, isLive) => [
+        workload('Deployment', namespace, 'web', isLive ? 3 : 0),
+        workload('StatefulSet', namespace, 'db', Number(isLive)),
+        cronJob(namespace, 'report', !isLive),
+        {
+          apiVersion: 'v1',
+          kind: 'PersistentVolumeClaim',
+          metadata: { namespace, name: 'files' },
+          spec: CLAIM_SPEC,
+        },
+        service(namespace, 'LoadBalancer'),
+      ],
+      'site-b',
+      'shop',
+    );
+    const user = (await sites.cli('kubectl', 'auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}'))
+      .out;
+    await mkdir(dir);
+    for (const [name, generated] of readGeneratedFiles()) {
+      const text = generated
+        .replace(
+          /(namespace: |kind: Namespace\nmetadata:\n {2}name: |drover-plan:)shop-dr/g,
+          `$1${stack.namespace}`,
+        )
+        .replaceAll('alice', user)
+        .replace(/ {4}- # Drover copies no data[^]*?(?=^---)/m, COPY);
+      await writeFile(join(dir, name), text);
+    }
+    expect(await readFile(join(dir, '20-data-and-traffic.yaml'), 'utf8')).toContain('# my step');
+    await apply();
+    await stack.until(await stack.getPlan(away), ({ status }) => status?.phase === 'Ready');
+    const moved = await run(away);
+    expect(await readStates()).toEqual([STOPPED, RUNNING]);
 
-  await succeed(...init);
-  expect(await readdir(dir)).toEqual([
-    '00-access.yaml',
-    '10-workflows.yaml.old',
-    '20-data-and-traffic.yaml',
-    '20-data-and-traffic.yaml.old',
-    '30-plans.yaml.old',
-    '30-shop.yaml',
-  ]);
-  expect(parse(await readFile(join(dir, '30-shop.yaml'), 'utf8')).spec).toMatchObject({
-    data: [{ covers: ['PersistentVolumeClaim/files'], workflowRef: { name: 'shop-data' } }],
-    traffic: [{ name: 'shop' }],
-    approvers: { users: [user] },
-  });
-  expect(await succeed(...init)).toContain('need no change');
-  await apply();
-  expect(await ready(home)).toMatchObject({ code: 0, out: expect.stringContaining('from site-b to site-a') });
-  const back = await run(home);
-  expect(JSON.stringify(back.status.stageStatuses)).toMatch(/stop-workloads.*from-is-stopped.*start-workloads/);
-  expect(await readStates()).toEqual([RUNNING, STOPPED]);
-  await stack.until(moved, ({ status }) => status.reversedBy?.name === back.metadata.name);
-});
+    await succeed(...init);
+    expect(await readdir(dir)).toEqual([
+      '00-access.yaml',
+      '10-workflows.yaml.old',
+      '20-data-and-traffic.yaml',
+      '20-data-and-traffic.yaml.old',
+      '30-plans.yaml.old',
+      '30-shop.yaml',
+    ]);
+    expect(parse(await readFile(join(dir, '30-shop.yaml'), 'utf8')).spec).toMatchObject({
+      data: [{ covers: ['PersistentVolumeClaim/files'], workflowRef: { name: 'shop-data' } }],
+      traffic: [{ name: 'shop' }],
+      approvers: { users: [user] },
+    });
+    expect(await succeed(...init)).toContain('need no change');
+    await apply();
+    expect(await ready(home)).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('from site-b to site-a'),
+    });
+    const back = await run(home);
+    expect(JSON.stringify(back.status.stageStatuses)).toMatch(
+      /stop-workloads.*from-is-stopped.*start-workloads/,
+    );
+    expect(await readStates()).toEqual([RUNNING, STOPPED]);
+    await stack.until(moved, ({ status }) => status.reversedBy?.name === back.metadata.name);
+  },
+);

@@ -10,7 +10,17 @@ import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import { createAccount } from '../support/accounts.js';
 import { condition, poll, unique } from '../support/stack.js';
 import { issueToken } from '../triggers/support.js';
-import { CLAIM_SPEC, createOnBoth, deploy, listWeb, readAll, service, sites, succeed, useSites } from './protected.js';
+import {
+  CLAIM_SPEC,
+  createOnBoth,
+  deploy,
+  listWeb,
+  readAll,
+  service,
+  sites,
+  succeed,
+  useSites,
+} from './protected.js';
 import { checkNow, cronJob, readState, workload } from './support.js';
 
 useSites();
@@ -53,7 +63,8 @@ function listShop(namespace: string, isLive: boolean): object[] {
   ];
 }
 
-const readSpec = async (dir: string, app: string) => parse(await readFile(join(dir, `30-${app}.yaml`), 'utf8')).spec;
+const readSpec = async (dir: string, app: string) =>
+  parse(await readFile(join(dir, `30-${app}.yaml`), 'utf8')).spec;
 
 async function defineKind(group: string, kind: string): Promise<void> {
   const plural = `${kind.toLowerCase()}s`;
@@ -97,7 +108,9 @@ it(
       await succeed('cancel', early.metadata.name, '--yes', '-n', stack.namespace);
       await stack.ended(early);
       expect(await readState(sites.b, app)).toEqual(RUNNING);
-      expect((await checkNow(stack, home)).checks.OldStepsDone).toContain(`drover continue ${failover} --owed`);
+      expect((await checkNow(stack, home)).checks.OldStepsDone).toContain(
+        `drover continue ${failover} --owed`,
+      );
     } finally {
       await sites.restart();
     }
@@ -105,7 +118,17 @@ it(
       () => readState(sites.a, app),
       ({ web, db }) => web === 0 && db === 0,
     );
-    await succeed('continue', failover, '--owed', '--reason', 'back', '--yes', '--watch', '-n', stack.namespace);
+    await succeed(
+      'continue',
+      failover,
+      '--owed',
+      '--reason',
+      'back',
+      '--yes',
+      '--watch',
+      '-n',
+      stack.namespace,
+    );
     expect(await readStates()).toEqual([STOPPED, RUNNING]);
 
     await run(home);
@@ -117,7 +140,9 @@ it(
 );
 
 describe.concurrent('an application that init has written', { timeout: 400_000 }, () => {
-  it("runs right after it is applied, also if the standby is Drover's own cluster [O12.15] [O13.10]", async ({ expect }) => {
+  it("runs right after it is applied, also if the standby is Drover's own cluster [O12.15] [O13.10]", async ({
+    expect,
+  }) => {
     const { app, dir, away, home, protect, run, readStates } = await deploy(listWeb, 'drover');
     await protect();
     await run(away);
@@ -127,12 +152,17 @@ describe.concurrent('an application that init has written', { timeout: 400_000 }
     expect(await readSpec(dir, app)).toMatchObject({ sites: ['site-a', 'drover'], traffic: [] });
   });
 
-  it('needs no new join for a release, and gets entries for a claim and a namespace [O12.15] [O12.16] [O13.10]', async ({ expect }) => {
+  it('needs no new join for a release, and gets entries for a claim and a namespace [O12.15] [O12.16] [O13.10]', async ({
+    expect,
+  }) => {
     const { app, dir, init, away, protect, ready, run, readStates } = await deploy();
     await protect();
     expect(await succeed(...init)).toContain('need no change');
     await sites.a.create(workload('Deployment', app, 'billing', 1));
-    expect(await ready()).toMatchObject({ code: 1, out: expect.stringContaining(`site-b lacks ${app}/Deployment/billing`) });
+    expect(await ready()).toMatchObject({
+      code: 1,
+      out: expect.stringContaining(`site-b lacks ${app}/Deployment/billing`),
+    });
     await sites.b.create(workload('Deployment', app, 'billing', 0));
     expect((await ready()).code).toBe(0);
 
@@ -142,7 +172,9 @@ describe.concurrent('an application that init has written', { timeout: 400_000 }
     await sites.a.create({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec: CLAIM_SPEC });
     const other = `${app}-data`;
     await createOnBoth(other, (namespace, isLive) => [
-      workload('Deployment', namespace, 'cache', Number(isLive), { containers: [{ name: 'main', image: 'valkey:8' }] }),
+      workload('Deployment', namespace, 'cache', Number(isLive), {
+        containers: [{ name: 'main', image: 'valkey:8' }],
+      }),
       workload('StatefulSet', namespace, 'replica', 1),
       service(namespace),
     ]);
@@ -151,7 +183,11 @@ describe.concurrent('an application that init has written', { timeout: 400_000 }
     expect(await readSpec(dir, app)).toMatchObject({
       namespaces: [app, other],
       exclude: ['StatefulSet/replica'],
-      data: [`${other}/Deployment/cache`, `${other}/StatefulSet/replica`, `${app}/PersistentVolumeClaim/uploads`].map((one) => ({ covers: [one] })),
+      data: [
+        `${other}/Deployment/cache`,
+        `${other}/StatefulSet/replica`,
+        `${app}/PersistentVolumeClaim/uploads`,
+      ].map((one) => ({ covers: [one] })),
       traffic: [{ name: app }],
     });
     await run(away);
@@ -159,7 +195,9 @@ describe.concurrent('an application that init has written', { timeout: 400_000 }
     expect(await readState(sites.a, other)).toEqual({ cache: 0, replica: 1 });
   });
 
-  it("moves a custom workload, and leaves an operator's database running [O12.15] [O12.16]", async ({ expect }) => {
+  it("moves a custom workload, and leaves an operator's database running [O12.15] [O12.16]", async ({
+    expect,
+  }) => {
     await defineKind('apps.openshift.io', 'DeploymentConfig');
     await defineKind('postgresql.cnpg.io', 'Cluster');
     const config = { apiVersion: 'apps.openshift.io/v1', kind: 'DeploymentConfig' };
@@ -171,14 +209,23 @@ describe.concurrent('an application that init has written', { timeout: 400_000 }
     for (const kube of [sites.a, sites.b]) {
       const { uid } = (await kube.get({ ...database, namespace: app, name: 'db' })).metadata;
       const ownerReferences = [{ ...database, name: 'db', uid, controller: true }];
-      const pod = { metadata: { namespace: app, name: 'db-1', ownerReferences }, spec: { containers: [{ name: 'main', image: 'postgresql:17' }] } };
+      const pod = {
+        metadata: { namespace: app, name: 'db-1', ownerReferences },
+        spec: { containers: [{ name: 'main', image: 'postgresql:17' }] },
+      };
       await poll(() => kube.create({ apiVersion: 'v1', kind: 'Pod', ...pod }).catch(() => undefined));
     }
     await protect();
-    expect(await readSpec(dir, app)).toMatchObject({ exclude: ['Cluster/db'], data: [{ covers: ['Cluster/db'] }] });
+    expect(await readSpec(dir, app)).toMatchObject({
+      exclude: ['Cluster/db'],
+      data: [{ covers: ['Cluster/db'] }],
+    });
     expect(await ready()).toMatchObject({ code: 0, out: expect.stringContaining('1 workload can move') });
     const granted = await succeed(...joinSite('site-b'), '--dry-run');
-    expect([granted.includes('deploymentconfigs/scale'), granted.includes('clusters/scale')]).toEqual([true, false]);
+    expect([granted.includes('deploymentconfigs/scale'), granted.includes('clusters/scale')]).toEqual([
+      true,
+      false,
+    ]);
   });
 
   it('lists its syncer, and gets the lines for Git [O12.15] [O12.16]', async ({ expect }) => {
@@ -187,7 +234,13 @@ describe.concurrent('an application that init has written', { timeout: 400_000 }
     const { app, dir, protect, ready } = await deploy(() => []);
     const flux = `${app}-flux`;
     await createOnBoth(flux, (namespace) => [
-      { apiVersion: `${group}/v1`, kind: 'Kustomization', metadata: { namespace, name: 'shop' }, spec: {}, status: { inventory: { entries: [{ id: `${app}_web_apps_Deployment` }] } } },
+      {
+        apiVersion: `${group}/v1`,
+        kind: 'Kustomization',
+        metadata: { namespace, name: 'shop' },
+        spec: {},
+        status: { inventory: { entries: [{ id: `${app}_web_apps_Deployment` }] } },
+      },
     ]);
     for (const kube of [sites.a, sites.b]) {
       const [web] = listWeb(app, kube === sites.a);
@@ -288,9 +341,7 @@ it('names bad input, and writes nothing [O12.15]', async () => {
   });
   config.contexts.push({ name: 'viewer', context: { cluster: 'site-b', user: 'viewer' } });
   await writeFile(sites.kubeconfig, JSON.stringify(config));
-  expect(await refuse('--standby', 'viewer')).toMatch(
-    /may not list \S+CronJob, \S+HorizontalPodAutoscaler/,
-  );
+  expect(await refuse('--standby', 'viewer')).toMatch(/may not list \S+CronJob, \S+HorizontalPodAutoscaler/);
 });
 
 it('names a context that does not answer [O12.15] [O12.16]', async () => {

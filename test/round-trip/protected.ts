@@ -68,7 +68,18 @@ export async function deploy(list = listWeb, standby = 'site-b', app = unique('s
   const clusters = [sites.a, standby === 'drover' ? stack.kube : sites.b];
   await createOnBoth(app, list, {}, clusters);
   const dir = join(sites.folder, app);
-  const init = ['init', dir, '--primary', 'site-a', '--standby', standby, '-n', stack.namespace, '--from-namespace', app];
+  const init = [
+    'init',
+    dir,
+    '--primary',
+    'site-a',
+    '--standby',
+    standby,
+    '-n',
+    stack.namespace,
+    '--from-namespace',
+    app,
+  ];
   const joinSite = (site: string) => ['join', site, '--from-context', site, '-f', dir, '--yes'];
   async function apply(): Promise<string> {
     let shown = '';

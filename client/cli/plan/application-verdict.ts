@@ -30,7 +30,11 @@ const FAULTS: readonly string[] = ['InvalidSpec', 'NameTaken', 'NamespaceClaimed
 
 /** Waits for the first results of a new application, and for the survey that follows each check of its plans. */
 export const readApplicationVerdict = (kube: KubeClient, plan: DRPlan): Promise<Reading> =>
-  pollUntil(() => readOnce(kube, plan), ({ isPending }) => isPending !== true, SURVEY_WAIT);
+  pollUntil(
+    () => readOnce(kube, plan),
+    ({ isPending }) => isPending !== true,
+    SURVEY_WAIT,
+  );
 
 async function readOnce(kube: KubeClient, known: DRPlan): Promise<Reading> {
   const [name, { namespace = '' }] = [findOwningApplication(known), known.metadata];
@@ -40,19 +44,24 @@ async function readOnce(kube: KubeClient, known: DRPlan): Promise<Reading> {
     .catch(ignoring(isForbidden));
   if (application === undefined) return { plan: known };
   const found = await Promise.all(
-    application.spec.sites.map((site) => kube.get<DRPlan>(keyFor('DRPlan', namespace, movePlanName(name, site)))),
+    application.spec.sites.map((site) =>
+      kube.get<DRPlan>(keyFor('DRPlan', namespace, movePlanName(name, site))),
+    ),
   );
   const plans = found.filter((one) => one !== undefined);
   const plan = plans.find(({ metadata }) => metadata.name === known.metadata.name) ?? known;
   // The condition follows a survey in a later write, so it may still describe the one before.
   const stored = findCurrentVerdict(application);
-  const fault = stored && FAULTS.includes(stored.reason) ? { reason: stored.reason, message: stored.message } : undefined;
+  const fault =
+    stored && FAULTS.includes(stored.reason) ? { reason: stored.reason, message: stored.message } : undefined;
   const verdict = judgeApplication(application, { plans, fault, now: kube.now() });
   const { surveyedAt = '', gaps = [] } = application.status ?? {};
   const isBehind = Date.parse(surveyedAt) < Date.parse(plan.status?.readiness?.evaluatedAt ?? '');
   const checks = findRecoveryReady(plan);
   const isUnchecked = (checks?.reason ?? 'NotEvaluated') === 'NotEvaluated' && plan.status?.phase === 'Ready';
-  const getsSurveys = !['InvalidSpec', 'NameTaken', 'PlanInvalid', 'Moving', 'Stale'].includes(verdict.reason);
+  const getsSurveys = !['InvalidSpec', 'NameTaken', 'PlanInvalid', 'Moving', 'Stale'].includes(
+    verdict.reason,
+  );
   return {
     plan,
     application: { namespace, name, ...verdict, gaps },

@@ -43,7 +43,11 @@ export async function runKubectlCommand(context: CommandContext, given: readonly
   const source = await chooseKubeconfig(options, environment).catch((error: unknown) => {
     if (needsNoCluster(args)) return undefined;
     // The error advises --context, which must therefore also work after "kubectl".
-    if (error instanceof NoClusterError && options.dataDir === undefined && hasOwnFlag(args, /^--context(=|$)/))
+    if (
+      error instanceof NoClusterError &&
+      options.dataDir === undefined &&
+      hasOwnFlag(args, /^--context(=|$)/)
+    )
       return { kind: 'user' } as const;
     throw error;
   });

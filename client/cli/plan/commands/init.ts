@@ -12,13 +12,17 @@ const listNamespaceOptions = (): Option[] => [
   )
     .argParser(collectRepeatedOption)
     .conflicts(['allNamespaces', 'selector']),
-  new Option('-A, --all-namespaces', 'write one application for each of all namespaces that run on one cluster'),
+  new Option(
+    '-A, --all-namespaces',
+    'write one application for each of all namespaces that run on one cluster',
+  ),
   new Option('-l, --selector <labels>', 'like --all-namespaces, for the namespaces that you select by label'),
   new Option('--primary <context>', 'kubeconfig context of the cluster on which it normally runs'),
   new Option('--standby <context>', 'kubeconfig context of the cluster on which it has zero replicas'),
-  new Option('--exclude <kind/name>', 'let moves leave this workload alone; NAMESPACE/KIND/NAME works too (repeatable)').argParser(
-    collectRepeatedOption,
-  ),
+  new Option(
+    '--exclude <kind/name>',
+    'let moves leave this workload alone; NAMESPACE/KIND/NAME works too (repeatable)',
+  ).argParser(collectRepeatedOption),
   new Option(
     '--approver <user>',
     'approver of the data and traffic stages (repeatable; default: you)',

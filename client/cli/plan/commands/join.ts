@@ -13,9 +13,12 @@ export function addJoin(program: Command, perform: CommandRunner): void {
     .command('join')
     .summary('give applications and plans access to another cluster')
     .description(
-      "Create an account in another cluster with the permissions that the applications and plans in the files need, and store its lasting kubeconfig as a Secret in their namespace. Each such namespace gets its own account, and -n selects one. Your own credential is never copied. Repeating the command only adds rules.",
+      'Create an account in another cluster with the permissions that the applications and plans in the files need, and store its lasting kubeconfig as a Secret in their namespace. Each such namespace gets its own account, and -n selects one. Your own credential is never copied. Repeating the command only adds rules.',
     )
-    .argument('<name>', 'name of the kubeconfig Secret, which is a site of the applications or a target of the plans')
+    .argument(
+      '<name>',
+      'name of the kubeconfig Secret, which is a site of the applications or a target of the plans',
+    )
     .requiredOption('--from-context <context>', 'kubeconfig context of the other cluster')
     .requiredOption(
       '-f, --file <path>',

@@ -28,7 +28,8 @@ const MAX_NAME_LENGTH = 58;
 const DATABASE_IMAGE =
   /^(mariadb|mysql|percona|valkey|redis|vault|zeebe|camunda|postgres|postgis|timescale|spilo|mongo|cassandra|scylla|elasticsearch|opensearch|clickhouse|cockroach|couchdb|etcd|kafka|cp-kafka|rabbitmq|minio|neo4j|influxdb|mssql)(?!.*exporter)/;
 
-const isKnownWorkload = (object: KubeObject): boolean => SCALABLE_TYPES.some((type) => isOfType(object, type));
+const isKnownWorkload = (object: KubeObject): boolean =>
+  SCALABLE_TYPES.some((type) => isOfType(object, type));
 
 /** Returns the top owner of each StatefulSet and known database, and each operator's object whose pods have claims. */
 export function findDataHolders({ objects, workloads }: Site): DataHolder[] {
@@ -41,7 +42,8 @@ export function findDataHolders({ objects, workloads }: Site): DataHolder[] {
     // A Job with the image of a database is its client. An old ReplicaSet may have an image that is no longer used.
     const isPassing = chain.some(({ kind }) => kind === 'Job' || kind === 'DaemonSet');
     const isPod = object.kind === 'Pod';
-    if (isPassing || !(isPod ? isCustom : isKnownWorkload(object) && (isCustom || owner === object))) return [];
+    if (isPassing || !(isPod ? isCustom : isKnownWorkload(object) && (isCustom || owner === object)))
+      return [];
     const { containers = [], volumes = [] } = (isPod ? specOf(object) : podSpecOf(object)) as PodSpec;
     const holdsData =
       // Many teams build their own image of a database.
@@ -64,7 +66,10 @@ export function nameEntry(wanted: string, taken: Set<string>): string {
 /** Each subject gets an entry, unless they are too many for an application's list. */
 export function buildDataEntries(subjects: readonly string[], taken: Set<string>): DataEntry[] {
   if (subjects.length + taken.size <= MAX_ENTRIES)
-    return subjects.map((subject) => ({ name: nameEntry(subject.split('/').at(-1) ?? '', taken), covers: [subject] }));
+    return subjects.map((subject) => ({
+      name: nameEntry(subject.split('/').at(-1) ?? '', taken),
+      covers: [subject],
+    }));
   return Array.from({ length: Math.ceil(subjects.length / MAX_COVERS) }, (_, index) => ({
     name: nameEntry('data', taken),
     covers: subjects.slice(index * MAX_COVERS, (index + 1) * MAX_COVERS),

@@ -74,12 +74,20 @@ export const findFileOf = ({ files }: Directory, object: object): ManifestFile |
 function findOwnPart(directory: Directory, object: object): { file: ManifestFile; part: Part } {
   const file = findFileOf(directory, object);
   const part = file?.parts.find(({ objects }) => objects.includes(object));
-  if (file !== undefined && part !== undefined && !file.name.endsWith('.json') && parseDocument(part.text).get('kind') === (object as KubeObject).kind)
+  if (
+    file !== undefined &&
+    part !== undefined &&
+    !file.name.endsWith('.json') &&
+    parseDocument(part.text).get('kind') === (object as KubeObject).kind
+  )
     return { file, part };
   const { kind, metadata } = object as KubeObject;
-  throw new CliError(`${kind} "${metadata.name}" must change, but ${file?.name} has it as JSON or in a List`, {
-    hints: ['give it a YAML document of its own; nothing was written'],
-  });
+  throw new CliError(
+    `${kind} "${metadata.name}" must change, but ${file?.name} has it as JSON or in a List`,
+    {
+      hints: ['give it a YAML document of its own; nothing was written'],
+    },
+  );
 }
 
 export function appendObject(directory: Directory, name: string, object: object, text: string): void {
@@ -99,7 +107,8 @@ export function extendObject(directory: Directory, object: object, wanted: objec
     if (after === undefined) return;
     if (before === undefined || before === null) document.setIn(path, styleNode(document.createNode(after)));
     else if (Array.isArray(before) && Array.isArray(after))
-      for (const item of after.slice(before.length)) document.addIn(path, styleNode(document.createNode(item)));
+      for (const item of after.slice(before.length))
+        document.addIn(path, styleNode(document.createNode(item)));
     else if (isObject(before) && isObject(after))
       for (const [key, value] of Object.entries(after)) extend([...path, key], before[key], value);
   }
@@ -142,7 +151,8 @@ export function formatObject(object: object, comments: Record<string, string | u
     spec.flow = false;
     for (const pair of spec.items) {
       const comment = comments[String(pair.key)];
-      if (comment !== undefined) pair.key = Object.assign(document.createNode(String(pair.key)), { commentBefore: ` ${comment}` });
+      if (comment !== undefined)
+        pair.key = Object.assign(document.createNode(String(pair.key)), { commentBefore: ` ${comment}` });
     }
   }
   return document.toString(YAML_STYLE);
@@ -157,7 +167,9 @@ export const listTexts = ({ path, files }: Directory): SourceText[] =>
 
 /** New files and copies come first, so that an interrupted write loses nothing. @returns the files that have changed */
 export async function writeDirectory({ path, files }: Directory): Promise<ManifestFile[]> {
-  const changed = files.filter((file) => textOf(file) !== file.original).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const changed = files
+    .filter((file) => textOf(file) !== file.original)
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
   const created = changed.flatMap((file): [string, string][] => {
     if (file.original === undefined) return [[file.name, textOf(file)]];
     return file.copy === undefined ? [] : [[file.copy, file.original]];

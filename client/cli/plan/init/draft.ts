@@ -4,12 +4,21 @@ import {
   listInNamespaces,
   readSite,
 } from '../../../../activities/plan/actions/workloads/read-site.js';
-import { createOwnerLookup, formatName, type Site as Listing } from '../../../../activities/plan/actions/workloads/site.js';
+import {
+  createOwnerLookup,
+  formatName,
+  type Site as Listing,
+} from '../../../../activities/plan/actions/workloads/site.js';
 import { surveySite } from '../../../../activities/plan/actions/workloads/survey.js';
 import { errorMessage } from '../../../../api/core/errors.js';
 import type { SiteSurvey } from '../../../../api/plan/application/inventory.js';
 import { buildSurveyScope } from '../../../../api/plan/application/plans.js';
-import type { DataEntry, DRApplication, DRApplicationSpec, TrafficEntry } from '../../../../api/plan/application/schema.js';
+import type {
+  DataEntry,
+  DRApplication,
+  DRApplicationSpec,
+  TrafficEntry,
+} from '../../../../api/plan/application/schema.js';
 import { DATABASE_TYPE } from '../../../../api/plan/gitops.js';
 import { ENTRY_POINT_TYPES } from '../../../../api/plan/workloads.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -47,7 +56,10 @@ export const matchesEntry = (subject: string, entry: string): boolean =>
 const unique = <T>(items: readonly T[]): T[] => [...new Set(items)];
 const unlessEmpty = <T>(items: T[]): T[] | undefined => (items.length === 0 ? undefined : items);
 
-function readBoth<T>(sites: Sites, read: (reader: { kube: KubeClient; signal: AbortSignal }) => Promise<T>): Promise<T[]> {
+function readBoth<T>(
+  sites: Sites,
+  read: (reader: { kube: KubeClient; signal: AbortSignal }) => Promise<T>,
+): Promise<T[]> {
   const readOne = ({ kube, context }: Site): Promise<T> =>
     read({ kube, signal: AbortSignal.timeout(READ_MS) }).catch((error: unknown) => {
       throw new CliError(`cannot read context "${context}": ${errorMessage(error)}`, {
@@ -72,7 +84,8 @@ export async function draftApplication(request: DraftRequest, sites: Sites): Pro
   ]);
   const subjects = unique(listings.flatMap(listSubjects));
   const holders = [...new Map(listings.flatMap(findDataHolders).map((one) => [one.subject, one])).values()];
-  const shorten = (subject: string): string => (namespaces.length === 1 ? subject.slice(subject.indexOf('/') + 1) : subject);
+  const shorten = (subject: string): string =>
+    namespaces.length === 1 ? subject.slice(subject.indexOf('/') + 1) : subject;
   const isNew = (subject: string): boolean => !settled.includes(subject.split('/')[0] ?? '');
   const exclude = unique([
     ...(application.spec.exclude ?? []),
@@ -81,19 +94,34 @@ export async function draftApplication(request: DraftRequest, sites: Sites): Pro
   ]);
   const base = { ...application.spec, exclude: unlessEmpty(exclude) };
   const found = await findUncovered(base, sites, { holders, isNew });
-  const hasEntryPoint = entryPoints.some(({ objects, unlisted }) => objects.length > 0 || unlisted.some(({ kind }) => kind === 'Service'));
-  const data = [...(base.data ?? []), ...buildData(found, steps?.data ?? [], { shorten, taken: base.data ?? [] })];
+  const hasEntryPoint = entryPoints.some(
+    ({ objects, unlisted }) => objects.length > 0 || unlisted.some(({ kind }) => kind === 'Service'),
+  );
+  const data = [
+    ...(base.data ?? []),
+    ...buildData(found, steps?.data ?? [], { shorten, taken: base.data ?? [] }),
+  ];
   const traffic = settled.length > 0 ? extendTraffic(base.traffic) : buildTraffic(steps?.traffic ?? []);
   const spec = { ...base, data: unlessEmpty(data), traffic };
   const syncers = (await surveyBoth(sites, spec)).flatMap((survey) => survey.syncers ?? []);
-  if (syncers.length > 0) spec.gitOps = { ...spec.gitOps, syncers: unique([...(spec.gitOps?.syncers ?? []), ...syncers]) };
-  return { application: { ...application, spec }, sites, surveys: await surveyBoth(sites, spec), subjects, hasEntryPoint };
+  if (syncers.length > 0)
+    spec.gitOps = { ...spec.gitOps, syncers: unique([...(spec.gitOps?.syncers ?? []), ...syncers]) };
+  return {
+    application: { ...application, spec },
+    sites,
+    surveys: await surveyBoth(sites, spec),
+    subjects,
+    hasEntryPoint,
+  };
 
   /** Any Service may be what a gateway or a mesh in another namespace sends users to. */
   function buildTraffic(converted: readonly TrafficEntry[]): TrafficEntry[] {
     const own = converted.length > 0 ? converted : hasEntryPoint ? [{ name: '' }] : [];
     const taken = new Set<string>();
-    return own.map((entry) => ({ ...entry, name: nameEntry(entry.workflowRef?.name ?? application.metadata.name, taken) }));
+    return own.map((entry) => ({
+      ...entry,
+      name: nameEntry(entry.workflowRef?.name ?? application.metadata.name, taken),
+    }));
   }
 
   /** "No traffic" was said of the earlier namespaces only. */
@@ -112,7 +140,9 @@ function listSubjects({ objects }: Listing): string[] {
 const listReplicated = (holders: readonly DataHolder[], listings: readonly Listing[]): string[] =>
   holders
     .filter(({ subject, isCustom, hasScale }) => {
-      const twins = listings.map(({ workloads }) => workloads.find(({ object }) => formatName(object) === subject));
+      const twins = listings.map(({ workloads }) =>
+        workloads.find(({ object }) => formatName(object) === subject),
+      );
       const isDatabase = twins.some((one) => one?.object.apiVersion === DATABASE_TYPE.apiVersion);
       return isCustom && hasScale && (isDatabase || twins.every((one) => (one?.replicas ?? 0) > 0));
     })
@@ -132,18 +162,30 @@ async function findUncovered(
 ): Promise<Uncovered> {
   const listGaps = async (covers: string[], reasons: readonly string[]): Promise<string[]> => {
     const surveys = await surveyBoth(sites, { ...spec, data: [...(spec.data ?? []), { name: '', covers }] });
-    return unique(surveys.flatMap(({ gaps }) => gaps.flatMap(({ reason, subject }) => (reasons.includes(reason) ? subject : []))));
+    return unique(
+      surveys.flatMap(({ gaps }) =>
+        gaps.flatMap(({ reason, subject }) => (reasons.includes(reason) ? subject : [])),
+      ),
+    );
   };
   const reasons = ['UnaccountedClaim', 'UnaccountedPod'];
   const [open, { covered }] = [await listGaps([], reasons), buildSurveyScope(spec)];
   const added: DataHolder[] = [];
-  for (const holder of holders.filter(({ subject }) => !covered.some((entry) => matchesEntry(subject, entry))))
-    if (isNew(holder.subject) || (open.length > 0 && (await listGaps([holder.subject], reasons)).length < open.length))
+  for (const holder of holders.filter(
+    ({ subject }) => !covered.some((entry) => matchesEntry(subject, entry)),
+  ))
+    if (
+      isNew(holder.subject) ||
+      (open.length > 0 && (await listGaps([holder.subject], reasons)).length < open.length)
+    )
       added.push(holder);
   return {
     holders: added.sort((a, b) => (a.subject < b.subject ? -1 : 1)),
     claims: await listGaps([], ['UnaccountedClaim']),
-    looseClaims: await listGaps(added.map(({ subject }) => subject), ['UnaccountedClaim']),
+    looseClaims: await listGaps(
+      added.map(({ subject }) => subject),
+      ['UnaccountedClaim'],
+    ),
   };
 }
 
@@ -160,9 +202,12 @@ function buildData(
   const steps = converted.length > 0 ? converted : [{ name: '' }];
   const manual = steps.find(({ workflowRef }) => workflowRef === undefined);
   return steps.flatMap((step, index) => {
-    if (step === manual) return buildDataEntries([...holders.map(({ subject }) => subject), ...looseClaims].map(shorten), taken);
+    if (step === manual)
+      return buildDataEntries([...holders.map(({ subject }) => subject), ...looseClaims].map(shorten), taken);
     if (step.workflowRef === undefined) return [];
-    const operated = holders.flatMap(({ subject, isCustom, hasScale }) => (isCustom && !hasScale ? subject : []));
+    const operated = holders.flatMap(({ subject, isCustom, hasScale }) =>
+      isCustom && !hasScale ? subject : [],
+    );
     const covers = manual === undefined && index === 0 ? [...operated, ...claims].map(shorten) : [];
     const { name, ...use } = step;
     return { name: nameEntry(name, taken), covers, ...use };

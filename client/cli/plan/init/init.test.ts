@@ -18,7 +18,8 @@ beforeEach(async () => {
 afterEach(() => rm(dir, { recursive: true }));
 
 describe('the names of sites [O12.15]', () => {
-  const eks = (region: string, name: string, account = '1') => `arn:aws:eks:${region}:${account}:cluster/${name}`;
+  const eks = (region: string, name: string, account = '1') =>
+    `arn:aws:eks:${region}:${account}:cluster/${name}`;
   it.each([
     [eks('eu-west-1', 'Prod.East'), 'gke_project_zone_west', 'prod-east west'],
     [eks('eu-west-1', 'prod'), eks('us-east-2', 'prod'), 'prod-eu-west-1 prod-us-east-2'],
@@ -28,7 +29,9 @@ describe('the names of sites [O12.15]', () => {
     ['kubernetes-admin@east', 'kind-west', 'east kind-west'],
     ['east/admin', 'west/admin', 'primary standby'],
   ])('come from the contexts %s and %s', (primary, standby, names) => {
-    expect(nameSites({ context: primary, server: '' }, { context: standby, server: '' }).join(' ')).toBe(names);
+    expect(nameSites({ context: primary, server: '' }, { context: standby, server: '' }).join(' ')).toBe(
+      names,
+    );
   });
 
   it.each([
@@ -54,7 +57,9 @@ describe('the names of sites [O12.15]', () => {
 describe('data entries [O12.15]', () => {
   const object = (kind: string, name: string, image: string, owner?: string, volumes = []) => {
     const pod = { containers: [{ image }], volumes };
-    const ownerReferences = owner && [{ apiVersion: 'example.com/v1', kind: owner, name: 'owner', uid: owner }];
+    const ownerReferences = owner && [
+      { apiVersion: 'example.com/v1', kind: owner, name: 'owner', uid: owner },
+    ];
     return {
       apiVersion: kind === 'Pod' ? 'v1' : 'apps/v1',
       kind,
@@ -79,7 +84,10 @@ describe('data entries [O12.15]', () => {
   });
 
   it('have distinct names, and are merged if they are too many', () => {
-    const entries = buildDataEntries(['StatefulSet/db', 'PersistentVolumeClaim/db', 'Cluster/a.b'], new Set());
+    const entries = buildDataEntries(
+      ['StatefulSet/db', 'PersistentVolumeClaim/db', 'Cluster/a.b'],
+      new Set(),
+    );
     expect(entries.map(({ name }) => name)).toEqual(['db', 'db-2', 'a-b']);
     const many = Array.from({ length: 300 }, (_, index) => `PersistentVolumeClaim/c${index}`);
     expect(buildDataEntries(many, new Set()).map(({ covers }) => covers.length)).toEqual([256, 44]);
@@ -88,7 +96,10 @@ describe('data entries [O12.15]', () => {
 
 it('adds to one document, and leaves the rest of a file as it is [O12.15]', async () => {
   const other = 'kind:   Other\r\nmetadata: {   name: x }\r\n';
-  await writeFile(join(dir, 'a.yaml'), `${other}---\r\n# why\r\nkind: Mine\r\nmetadata: {name: y2}\r\nlist: [a] # first\r\n`);
+  await writeFile(
+    join(dir, 'a.yaml'),
+    `${other}---\r\n# why\r\nkind: Mine\r\nmetadata: {name: y2}\r\nlist: [a] # first\r\n`,
+  );
   await writeFile(join(dir, 'chart.yaml'), 'a: {{ .Values.a }}: [');
   const directory = await readDirectory(dir);
   const [mine] = listObjectsOf(directory, 'Mine');
@@ -122,11 +133,17 @@ describe('the plans of release 0.4.0 [O12.18]', () => {
 
   it('are replaced as a whole, with a copy, if nothing was edited', async () => {
     const { directory, files, application, steps, replaced, obstacles } = await convert();
-    expect([obstacles, steps]).toEqual([[], { data: [{ name: 'shop-data' }], traffic: [{ name: 'shop-traffic' }] }]);
+    expect([obstacles, steps]).toEqual([
+      [],
+      { data: [{ name: 'shop-data' }], traffic: [{ name: 'shop-traffic' }] },
+    ]);
     expect(application.spec).toMatchObject({ sites: ['site-a', 'site-b'], approvers: { users: ['alice'] } });
     for (const object of replaced) removeObject(directory, object);
     expect(describeReplacedEdits(await writeDirectory(directory))).toEqual([]);
-    expect(await readdir(dir)).toEqual(['00-access.yaml', ...[WORKFLOWS, MANUAL, PLANS].map((name) => `${name}.old`)]);
+    expect(await readdir(dir)).toEqual([
+      '00-access.yaml',
+      ...[WORKFLOWS, MANUAL, PLANS].map((name) => `${name}.old`),
+    ]);
     expect(await readFile(join(dir, `${PLANS}.old`), 'utf8')).toBe(files.get(PLANS));
   });
 
@@ -141,7 +158,10 @@ describe('the plans of release 0.4.0 [O12.18]', () => {
     expect(obstacles).toEqual([]);
     expect(application.spec).toMatchObject({ objectives: { rto: '10m' }, exclude: ['Deployment/monitor'] });
     expect(steps).toMatchObject({
-      data: [{ name: 'shop-data' }, { workflowRef: { name: 'mine' }, params: [{ name: 'zone', value: 'z1' }] }],
+      data: [
+        { name: 'shop-data' },
+        { workflowRef: { name: 'mine' }, params: [{ name: 'zone', value: 'z1' }] },
+      ],
       traffic: [{ workflowRef: { name: 'shop-traffic' }, params: undefined }],
     });
   });
@@ -150,11 +170,16 @@ describe('the plans of release 0.4.0 [O12.18]', () => {
     const { directory, replaced, obstacles } = await convert([WORKFLOWS, 'timeout: 10m', 'timeout: 30m']);
     expect(obstacles).toEqual([]);
     for (const object of replaced) removeObject(directory, object);
-    expect(describeReplacedEdits(await writeDirectory(directory))).toEqual([expect.stringContaining(`${WORKFLOWS}.old`)]);
+    expect(describeReplacedEdits(await writeDirectory(directory))).toEqual([
+      expect.stringContaining(`${WORKFLOWS}.old`),
+    ]);
   });
 
   it.each<[Edit, string]>([
-    [[WORKFLOWS, '  actions:\n', '$&    - { name: drain, type: Wait, wait: { duration: 1s } }\n'], 'your action "drain"'],
+    [
+      [WORKFLOWS, '  actions:\n', '$&    - { name: drain, type: Wait, wait: { duration: 1s } }\n'],
+      'your action "drain"',
+    ],
     [beforeStage('stop'), 'runs workflow "mine" before the stop'],
     [beforeStage('start', 'm'), 'different steps'],
     [inPlans('onFailure: Rollback'), 'has spec.onFailure'],

@@ -12,7 +12,10 @@ export interface Obstacle {
 
 const MAX_NAMED = 5;
 
-export function findObstacle({ application, sites, surveys }: Draft, { stored, conversion }: Target): Obstacle | undefined {
+export function findObstacle(
+  { application, sites, surveys }: Draft,
+  { stored, conversion }: Target,
+): Obstacle | undefined {
   const { namespaces } = application.spec;
   const shown = `${namespaces.length === 1 ? 'namespace' : 'the namespaces'} ${namespaces.join(', ')}`;
   if (conversion !== undefined && conversion.obstacles.length > 0)
@@ -25,7 +28,10 @@ export function findObstacle({ application, sites, surveys }: Draft, { stored, c
     sites
       .map(({ context }, index) => ({
         context,
-        subjects: formatTruncatedList(surveys[index]?.gaps.flatMap((gap) => (gap.reason === reason ? gap.subject : [])) ?? [], MAX_NAMED),
+        subjects: formatTruncatedList(
+          surveys[index]?.gaps.flatMap((gap) => (gap.reason === reason ? gap.subject : [])) ?? [],
+          MAX_NAMED,
+        ),
       }))
       .find(({ subjects }) => subjects !== '');
   const [unlisted, missing] = [findGaps('NotListable'), findGaps('MissingNamespace')];
@@ -38,8 +44,16 @@ export function findObstacle({ application, sites, surveys }: Draft, { stored, c
   // The condition of an application that exists reports how it runs.
   const isNew = (stored ?? conversion) === undefined;
   const empty: Obstacle | undefined =
-    isNew && surveys.every(({ contents: { workloads, cronJobs, autoscalers } }) => workloads.length + cronJobs.length + autoscalers.length === 0)
-      ? { kind: 'Empty', message: `neither cluster has a workload to move in ${shown}`, hints: ['check the name'] }
+    isNew &&
+    surveys.every(
+      ({ contents: { workloads, cronJobs, autoscalers } }) =>
+        workloads.length + cronJobs.length + autoscalers.length === 0,
+    )
+      ? {
+          kind: 'Empty',
+          message: `neither cluster has a workload to move in ${shown}`,
+          hints: ['check the name'],
+        }
       : undefined;
   if (missing !== undefined)
     return {
@@ -50,7 +64,11 @@ export function findObstacle({ application, sites, surveys }: Draft, { stored, c
   if (empty !== undefined || !isNew) return empty;
   const [primary = [], standby = []] = surveys.map(({ running }) => running);
   if (primary.length + standby.length === 0)
-    return { kind: 'Unfit', message: `the application in ${shown} runs on neither cluster`, hints: ['start it on the primary'] };
+    return {
+      kind: 'Unfit',
+      message: `the application in ${shown} runs on neither cluster`,
+      hints: ['start it on the primary'],
+    };
   if (primary.length === 0 || standby.length === 0) return undefined;
   return {
     kind: 'Unfit',

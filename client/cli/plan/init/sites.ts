@@ -33,7 +33,10 @@ export async function openSites(
       `--primary "${primary}" and --standby "${standby}" are the same cluster`,
       'name two clusters',
     );
-  const names = nameSites({ context: primary, server: first.kube.server }, { context: standby, server: second.kube.server });
+  const names = nameSites(
+    { context: primary, server: first.kube.server },
+    { context: standby, server: second.kube.server },
+  );
   return [
     { name: names[0], context: primary, kube: rememberReads(first.kube) },
     { name: names[1], context: standby, kube: rememberReads(second.kube) },
@@ -58,7 +61,12 @@ function rememberReads(kube: KubeClient): KubeClient {
       if (!answers.has(key)) answers.set(key, read(...args));
       return answers.get(key);
     }) as Read;
-  return { ...kube, get: remember(kube.get.bind(kube)), list: remember(kube.list.bind(kube)), raw: remember(kube.raw.bind(kube)) };
+  return {
+    ...kube,
+    get: remember(kube.get.bind(kube)),
+    list: remember(kube.list.bind(kube)),
+    raw: remember(kube.raw.bind(kube)),
+  };
 }
 
 /** How the tools of providers name contexts. `place` tells two clusters of one name apart. */
@@ -81,7 +89,11 @@ function listNames({ context, server }: Address): string[] {
     const [, cluster = host, domain = ''] = OPENSHIFT_SERVER.exec(server) ?? [];
     return [cluster, `${cluster}-${domain}`, host];
   }
-  const { cluster = '', place, owner = '' } = CONTEXT_FORMS.map((form) => form.exec(context)).find(Boolean)?.groups ?? {};
+  const {
+    cluster = '',
+    place,
+    owner = '',
+  } = CONTEXT_FORMS.map((form) => form.exec(context)).find(Boolean)?.groups ?? {};
   return place === undefined ? [cluster] : [cluster, `${cluster}-${place}`, `${cluster}-${owner}`];
 }
 

@@ -30,13 +30,23 @@ export async function listNamespaces(
   const names: string[] = [];
   const options = { labelSelector: selector, metadataOnly: true, timeoutMs: LIST_MS };
   try {
-    for await (const { items } of listPages<KubeObject>(kube, { apiVersion: 'v1', kind: 'Namespace' }, options))
-      names.push(...items.flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? metadata.name : [])));
+    for await (const { items } of listPages<KubeObject>(
+      kube,
+      { apiVersion: 'v1', kind: 'Namespace' },
+      options,
+    ))
+      names.push(
+        ...items.flatMap(({ metadata }) => (metadata.deletionTimestamp === undefined ? metadata.name : [])),
+      );
   } catch (error) {
-    throw new CliError(`cannot list the namespaces of context "${context}": ${errorMessage(error)}`, { cause: error });
+    throw new CliError(`cannot list the namespaces of context "${context}": ${errorMessage(error)}`, {
+      cause: error,
+    });
   }
   if (selector === undefined)
-    return names.filter((name) => !SYSTEM_NAMESPACE.test(name) && ![systemNamespace, ACCOUNT_NAMESPACE].includes(name));
+    return names.filter(
+      (name) => !SYSTEM_NAMESPACE.test(name) && ![systemNamespace, ACCOUNT_NAMESPACE].includes(name),
+    );
   if (names.length > 0) return names;
   throw new CliError(`context "${context}" has no namespace with the labels ${selector}`, {
     hints: ['the selector applies to the labels of the Namespace objects; nothing was written'],
@@ -72,7 +82,7 @@ export function findTarget(
     metadata: { name, namespace: home ?? joinName(name, 'dr') },
     spec: { serviceAccountName: joinName(name, 'dr'), namespaces: [], sites: sites.map((site) => site.name) },
   };
-  const [target = { application: created }] = known;
+  const target: Target = known[0] ?? { application: created };
   const { metadata, spec } = target.application;
   if (home !== undefined && (metadata.namespace ?? home) !== home)
     throw usageError(

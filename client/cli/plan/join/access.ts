@@ -26,14 +26,18 @@ const READ_MS = 60_000;
 export function deriveAccess(
   files: PlanFiles,
   target: string,
-  { namespace: selected, ...given }: { params: Parameter[]; readsSecrets: boolean | undefined; namespace: string | undefined },
+  {
+    namespace: selected,
+    ...given
+  }: { params: Parameter[]; readsSecrets: boolean | undefined; namespace: string | undefined },
 ): { namespace: string; grants: Grant[]; rbac: GeneratedRbac }[] {
   // The subjects in Drover's cluster do not matter here.
   const settings = { ...given, systemNamespace: '', serviceAccount: 'default' };
   const all = [...new Set(files.plans.map(({ metadata }) => metadata.namespace ?? 'default'))]
     .filter((namespace) => (selected ?? namespace) === namespace)
     .map((namespace) => {
-      const isOwn = ({ metadata }: Pick<DRApplication, 'metadata'>): boolean => metadata.namespace === namespace;
+      const isOwn = ({ metadata }: Pick<DRApplication, 'metadata'>): boolean =>
+        metadata.namespace === namespace;
       const own = { plans: files.plans.filter(isOwn), applications: files.applications.filter(isOwn) };
       const rbac = generateRbac({ ...files, ...own }, settings);
       return { namespace, grants: rbac.targetGrants.get(target) ?? [], rbac };
@@ -57,11 +61,18 @@ export async function deriveCustomGrants(
   kube: KubeClient,
   applications: readonly DRApplication[],
 ): Promise<(namespace: string) => Promise<Grant[]>> {
-  const openReader = (): Parameters<typeof discoverCustomTypes>[0] => ({ kube, signal: AbortSignal.timeout(READ_MS) });
+  const openReader = (): Parameters<typeof discoverCustomTypes>[0] => ({
+    kube,
+    signal: AbortSignal.timeout(READ_MS),
+  });
   const types = applications.length === 0 ? [] : await discoverCustomTypes(openReader());
-  async function grantKindOf({ apiVersion = '', kind = '', metadata: { namespace } }: KubeObject): Promise<Grant[]> {
+  async function grantKindOf({
+    apiVersion = '',
+    kind = '',
+    metadata: { namespace },
+  }: KubeObject): Promise<Grant[]> {
     const { plural } = await kube.resolve(apiVersion, kind);
-    const on = { namespace, group: groupOf(apiVersion), name: undefined };
+    const on = { namespace, group: groupOf(apiVersion) ?? '', name: undefined };
     return [
       ...['get', 'list', 'watch'].map((verb) => ({ ...on, resource: plural, verb })),
       ...['get', 'patch'].map((verb) => ({ ...on, resource: `${plural}/scale`, verb })),

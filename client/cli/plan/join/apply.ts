@@ -34,13 +34,13 @@ export async function applyJoin(
       ? kube.create(object, options)
       : kube.replace(object, options));
     const { uid, resourceVersion } = stored.metadata;
-      undos.unshift({
-        shown: describeKey(keyOf(object)),
-        run: () =>
-          before === undefined
-            ? kube.delete(keyOf(object), { uid })
-            : kube.replace({ ...before, metadata: { ...before.metadata, resourceVersion } }, options),
-      });
+    undos.unshift({
+      shown: describeKey(keyOf(object)),
+      run: () =>
+        before === undefined
+          ? kube.delete(keyOf(object), { uid })
+          : kube.replace({ ...before, metadata: { ...before.metadata, resourceVersion } }, options),
+    });
     return stored;
   };
   try {

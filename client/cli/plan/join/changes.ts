@@ -91,7 +91,8 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
 /** The Secrets of several namespaces may have one name and lead to different clusters, which one join would make the same. */
 export function assertOneCluster(joins: readonly Join[]): void {
   const known = joins.flatMap(({ request, plan: { secret } }) => {
-    const cluster = secret === undefined ? request.cluster : secret.before?.metadata.annotations?.[CLUSTER_ANNOTATION];
+    const cluster =
+      secret === undefined ? request.cluster : secret.before?.metadata.annotations?.[CLUSTER_ANNOTATION];
     return cluster === undefined ? [] : { cluster, ...request.account.secret };
   });
   const [first] = known;
@@ -132,18 +133,27 @@ async function assertOnlyName({ own, account, cluster, target }: JoinRequest): P
     );
 }
 
-async function listChanges({ account, grants, namespaces, target: { kube, context } }: JoinRequest): Promise<Change[]> {
+async function listChanges({
+  account,
+  grants,
+  namespaces,
+  target: { kube, context },
+}: JoinRequest): Promise<Change[]> {
   const missing: string[] = [];
   for (const name of new Set(grants.flatMap(({ namespace }) => namespace ?? [])))
     if ((await kube.get({ apiVersion: 'v1', kind: 'Namespace', name })) === undefined) missing.push(name);
   // An application lists the syncers of both sites, which may use different tools.
   const needed = grants.find(
-    ({ namespace = '', group }) => missing.includes(namespace) && !(namespaces.length > 0 && SYNCER_GROUPS.has(group)),
+    ({ namespace = '', group }) =>
+      missing.includes(namespace) && !(namespaces.length > 0 && SYNCER_GROUPS.has(group)),
   );
   if (needed !== undefined)
-    throw new CliError(`the plans act in namespace "${needed.namespace}", which context "${context}" does not have`, {
-      hints: ['check --from-context, or create the namespace; nothing was changed'],
-    });
+    throw new CliError(
+      `the plans act in namespace "${needed.namespace}", which context "${context}" does not have`,
+      {
+        hints: ['check --from-context, or create the namespace; nothing was changed'],
+      },
+    );
   const changes: Change[] = [];
   const possible = grants.filter(({ namespace = '' }) => !missing.includes(namespace));
   for (const wanted of listAccountObjects(account, possible)) {

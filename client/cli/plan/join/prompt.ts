@@ -21,7 +21,11 @@ export function describeNamespaces(joins: readonly Join[]): string {
   return `${names.length === 1 ? 'namespace' : 'the namespaces'} ${formatTruncatedList(names, MAX_NAMED)}`;
 }
 
-export function buildJoinPrompt(joins: readonly Join[], target: NamedContext, own: ClusterConnection): ConfirmationPrompt {
+export function buildJoinPrompt(
+  joins: readonly Join[],
+  target: NamedContext,
+  own: ClusterConnection,
+): ConfirmationPrompt {
   const revoked = joins.flatMap(({ plan }) => plan.revoked).length;
   const stored = groupBy(
     joins.filter(({ plan }) => plan.secret !== undefined),
@@ -35,7 +39,10 @@ export function buildJoinPrompt(joins: readonly Join[], target: NamedContext, ow
       ...describeChanges(joins),
       ...describeReach(joins),
       ...(revoked === 0 ? [] : [['revokes', countOf(revoked, 'earlier token')] as const]),
-      ...[...stored].map(([what, same]): Fact => ['stores', `${what} of ${describeNamespaces(same)} in ${own.context}`]),
+      ...[...stored].map(([what, same]): Fact => [
+        'stores',
+        `${what} of ${describeNamespaces(same)} in ${own.context}`,
+      ]),
     ],
     warnings: [...new Set(joins.flatMap((join) => listWarnings(join, own)))],
   };
@@ -44,12 +51,18 @@ export function buildJoinPrompt(joins: readonly Join[], target: NamedContext, ow
 function describeChanges(joins: readonly Join[]): Fact[] {
   const all = joins
     .flatMap(({ plan }) => plan.changes)
-    .map(({ object, before }) => ({ verb: before === undefined ? 'creates' : 'adds rules to', object, shown: describeKey(keyOf(object)) }));
+    .map(({ object, before }) => ({
+      verb: before === undefined ? 'creates' : 'adds rules to',
+      object,
+      shown: describeKey(keyOf(object)),
+    }));
   // The accounts share their namespace.
   const changes = [...new Map(all.map((one) => [one.shown, one])).values()];
   if (changes.length <= MAX_LISTED) return changes.map(({ verb, shown }) => [verb, shown]);
   return [...groupBy(changes, ({ verb }) => verb)].map(([verb, same]) => {
-    const counts = [...groupBy(same, ({ object }) => object.kind ?? '')].map(([kind, { length }]) => countOf(length, kind));
+    const counts = [...groupBy(same, ({ object }) => object.kind ?? '')].map(([kind, { length }]) =>
+      countOf(length, kind),
+    );
     return [verb, `${counts.join(', ')} (--dry-run prints them)`];
   });
 }
@@ -58,15 +71,20 @@ function describeChanges(joins: readonly Join[]): Fact[] {
 function describeReach(joins: readonly Join[]): Fact[] {
   const outside = joins.flatMap(({ request: { grants, namespaces } }) =>
     grants.filter(
-      ({ namespace, resource }) => namespaces.length > 0 && resource !== 'namespaces' && !namespaces.includes(namespace ?? ''),
+      ({ namespace, resource }) =>
+        namespaces.length > 0 && resource !== 'namespaces' && !namespaces.includes(namespace ?? ''),
     ),
   );
-  const places = groupBy(outside, ({ group, resource, namespace }) =>
-    `${group === '' ? resource : `${resource}.${group}`} in ${namespace === undefined ? 'the whole cluster' : `namespace ${namespace}`}`,
+  const places = groupBy(
+    outside,
+    ({ group, resource, namespace }) =>
+      `${group === '' ? resource : `${resource}.${group}`} in ${namespace === undefined ? 'the whole cluster' : `namespace ${namespace}`}`,
   );
   return [...places].map(([place, grants]) => {
     const uses = [...groupBy(grants, ({ verb }) => verb)].map(([verb, same]) => {
-      const names = same.every(({ name }) => name !== undefined) ? [...new Set(same.map(({ name = '' }) => name))] : [];
+      const names = same.every(({ name }) => name !== undefined)
+        ? [...new Set(same.map(({ name = '' }) => name))]
+        : [];
       return names.length === 0 ? verb : `${verb} (${formatTruncatedList(names, MAX_NAMED)})`;
     });
     return ['also allows', `${uses.join(', ')} on ${place}`];
@@ -76,7 +94,12 @@ function describeReach(joins: readonly Join[]): Fact[] {
 function listWarnings({ request, plan: { movesSecret, server } }: Join, own: ClusterConnection): Warning[] {
   const warnings: Warning[] = [];
   if (movesSecret)
-    warnings.push(asWarning('TargetMoved', `Secret ${request.account.secret.name} leads to another cluster now, whose account stays`));
+    warnings.push(
+      asWarning(
+        'TargetMoved',
+        `Secret ${request.account.secret.name} leads to another cluster now, whose account stays`,
+      ),
+    );
   if (server === own.kube.server)
     warnings.push(
       asWarning(
@@ -85,6 +108,11 @@ function listWarnings({ request, plan: { movesSecret, server } }: Join, own: Clu
       ),
     );
   if (own.local === undefined && LOOPBACK.test(new URL(server).host))
-    warnings.push(asWarning('TargetUnreachable', `a worker in a pod cannot reach ${server}; pass --server with an address that it can`));
+    warnings.push(
+      asWarning(
+        'TargetUnreachable',
+        `a worker in a pod cannot reach ${server}; pass --server with an address that it can`,
+      ),
+    );
   return warnings;
 }

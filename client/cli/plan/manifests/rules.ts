@@ -1,6 +1,12 @@
 /** Validation rules for each kind. They use the same functions as the admission webhook and the bridge. */
 import { isObject } from '../../../../api/core/json.js';
-import { dedupeProblems, downgradeProblem, errorsOf, rejectMistakes, type Problem } from '../../../../api/core/problem.js';
+import {
+  dedupeProblems,
+  downgradeProblem,
+  errorsOf,
+  rejectMistakes,
+  type Problem,
+} from '../../../../api/core/problem.js';
 import { validateSpecSchema } from '../../../../api/core/schemas/spec-problems.js';
 import { asWarning } from '../../../../api/core/warning.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';

@@ -62,7 +62,9 @@ export function generateRbac(files: PlanFiles, settings: RbacSettings): Generate
     const warn = (source: string, message: Warning): void =>
       void warnings.set(
         message,
-        (warnings.get(message) ?? new Set<string>()).add(`${source} of ${owner.word} "${owner.metadata.name}"`),
+        (warnings.get(message) ?? new Set<string>()).add(
+          `${source} of ${owner.word} "${owner.metadata.name}"`,
+        ),
       );
     for (const found of requirements)
       if (found.kind === 'gap' && found.isAdvice === true) advice.add(found.message);
@@ -103,7 +105,10 @@ function listRequirementsByOwner(
     for (const plan of plans) byPlan.delete(plan);
     return { owner: { ...application, word: 'application' }, requirements };
   });
-  return [...[...byPlan].map(([plan, requirements]) => ({ owner: { ...plan, word: 'plan' }, requirements })), ...owned];
+  return [
+    ...[...byPlan].map(([plan, requirements]) => ({ owner: { ...plan, word: 'plan' }, requirements })),
+    ...owned,
+  ];
 }
 
 function findAccount({ word, metadata, spec }: Owner, { serviceAccount }: RbacSettings): Account {

@@ -79,8 +79,14 @@ export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; 
 }
 
 /** What the application of a plan adds to its checks. Its message names only the first gaps. */
-export function describeVerdict({ name, status, reason, message, gaps }: ApplicationVerdict, style: Style): string[] {
-  const details = [...(reason === 'HasGaps' ? [] : [message]), ...gaps.map((gap) => gap.message).filter((text) => reason === 'HasGaps' || !message.includes(text))];
+export function describeVerdict(
+  { name, status, reason, message, gaps }: ApplicationVerdict,
+  style: Style,
+): string[] {
+  const details = [
+    ...(reason === 'HasGaps' ? [] : [message]),
+    ...gaps.map((gap) => gap.message).filter((text) => reason === 'HasGaps' || !message.includes(text)),
+  ];
   return [
     '',
     `${style.dim(`Application ${name} ready:`)} ${toneOf(style, status)(oneLine(`${status} (${reason})`))}`,

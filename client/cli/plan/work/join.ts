@@ -50,7 +50,10 @@ export async function runJoinCommand(
     readsSecrets: options.readSecrets,
     namespace: context.options.namespace,
   });
-  printWarnings(context, accesses.flatMap(({ rbac }) => describeGaps(rbac, { withAdvice: false })));
+  printWarnings(
+    context,
+    accesses.flatMap(({ rbac }) => describeGaps(rbac, { withAdvice: false })),
+  );
   const target = await openNamedContext(context, '--from-context', options.fromContext);
   const applications = files.applications.filter(({ spec }) => spec.sites.includes(name));
   const [installation, cluster, findCustomGrants] = await Promise.all([
@@ -63,7 +66,9 @@ export async function runJoinCommand(
       ...options,
       account: describeAccount({ installation, namespace, name }),
       grants: [...grants, ...(await findCustomGrants(namespace))],
-      namespaces: applications.flatMap(({ metadata, spec }) => (metadata.namespace === namespace ? spec.namespaces : [])),
+      namespaces: applications.flatMap(({ metadata, spec }) =>
+        metadata.namespace === namespace ? spec.namespaces : [],
+      ),
       own: own.kube,
       target,
       cluster,
