@@ -42,6 +42,7 @@ function site(name: string, counts: Record<string, number>, { gaps = [], tag = '
 const silent = (name: string) => ({ site: name, state: 'Silent', message: 'timeout' });
 const IDLE = { db: 0, web: 0 };
 const LIVE = { db: 1, web: 3 };
+const PART = { db: 0, web: 1 };
 
 function survey(status: Status, minute: number, a, b = site('b', IDLE), more = {}) {
   const next = recordSurvey(status, { readings: [a, b], startedAt: at(60 * minute), ...more });
@@ -162,14 +163,19 @@ describe('the inventory', () => {
     ['deleted', { db: 1 }],
     ['scaled to zero', { db: 1, web: 0 }],
     ['unready', { db: 1, web: -3 }],
-  ])('keeps a workload that is %s for an hour, or until a Planned run starts [O13.5]', (_, counts) => {
-    const lost = survey(HEALTHY, 5, site('a', counts));
-    expect(countsOf(survey(lost, 64, site('a', counts)))).toEqual(LIVE);
-    expect(countsOf(survey(lost, 65, site('a', counts)))).toEqual(counts);
-    expect(countsOf(move(lost, 'b', 'Pending'))).toEqual(counts);
-    expect(countsOf(move(lost, 'b', 'Pending', {}, { runMode: 'Emergency' }))).toEqual(LIVE);
-    expect(survey(lost, 10, site('a', LIVE)).held).toBeUndefined();
-  });
+  ])(
+    'keeps a workload that is %s for an hour, or until a Planned run has had an effect [O13.5]',
+    (_, counts) => {
+      const lost = survey(HEALTHY, 5, site('a', counts));
+      expect(countsOf(survey(lost, 64, site('a', counts)))).toEqual(LIVE);
+      expect(countsOf(survey(lost, 65, site('a', counts)))).toEqual(counts);
+      expect(move(lost, 'b', 'Pending').held).toEqual(lost.held);
+      expect(countsOf(move(lost, 'b', 'Failed'))).toEqual(LIVE);
+      expect(countsOf(move(lost, 'b', 'Cancelled', { stop: {} }))).toEqual(counts);
+      expect(countsOf(move(lost, 'b', 'Pending', {}, { runMode: 'Emergency' }))).toEqual(LIVE);
+      expect(survey(lost, 10, site('a', LIVE)).held).toBeUndefined();
+    },
+  );
 
   it('gives each loss its own hour [O13.5]', () => {
     const standby = site('b', { ...IDLE, api: 0 });
@@ -292,6 +298,13 @@ describe('the active site', () => {
     ],
     ['if both sites run', survey(HEALTHY, 5, site('a', LIVE), site('b', LIVE)), 'a', ['a', 'b']],
     ['if neither runs', survey(HEALTHY, 5, site('a', IDLE)), 'a', ['a', 'b']],
+    ['if the other runs a part', survey(HEALTHY, 5, site('a', IDLE), site('b', PART)), 'a', ['a', 'b']],
+    [
+      'on a standby, if the other runs a part',
+      survey(HEALTHY, 5, site('a', IDLE), site('b', PART), { isStandby: true }),
+      'a',
+      ['a', 'b'],
+    ],
     ['if only the other runs', survey(HEALTHY, 5, site('a', IDLE), site('b', LIVE)), 'a', ['a']],
     ['on a standby', survey(HEALTHY, 5, site('a', IDLE), site('b', LIVE), { isStandby: true }), 'b', ['a']],
   ])('%s [O13.6]', (_, status, activeSite, directions) => {
@@ -340,6 +353,7 @@ describe('the condition Ready', () => {
     ['False MoveUnfinished', survey(move(HEALTHY, 'b', 'Failed', { stop: {} }), 5, site('a', IDLE))],
     ['False RunsOnBoth', survey(HEALTHY, 5, site('a', LIVE), site('b', LIVE))],
     ['False RunsNowhere', survey(HEALTHY, 5, site('a', IDLE))],
+    ['False RunsNowhere', survey(HEALTHY, 5, site('a', IDLE), site('b', PART))],
     ['False ActiveSiteContradicted', survey(HEALTHY, 5, site('a', IDLE), site('b', LIVE))],
     ['False SiteUnreachable', survey(HEALTHY, 5, site('a', LIVE), silent('b'))],
     ['False NotListable', survey(HEALTHY, 5, site('a', IDLE, unlistable))],

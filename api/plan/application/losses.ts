@@ -40,31 +40,41 @@ function findLoss(before: Item, now: Item | undefined): HeldChange['change'] | u
   return 'ready' in before && 'ready' in now && before.ready && !now.ready ? 'Unready' : undefined;
 }
 
+/** Whether a site runs all that the inventory does. A workload that has started by itself at a standby is not the application. */
+export function runsAllOf(inventory: InventoryContents | undefined, site: InventoryContents): boolean {
+  const items = indexItems(site);
+  return [...indexItems(inventory ?? site)].every(
+    ([subject, item]) => !isLive(item) || isLive(items.get(subject)),
+  );
+}
+
+/** A release removes a workload from both sites, which no move does. If it has removed all, it is a disaster. */
+export function dropRemoved(
+  inventory: InventoryContents,
+  sites: readonly InventoryContents[],
+): InventoryContents {
+  const deployed = new Set(sites.flatMap((site) => [...indexItems(site).keys()]));
+  const kept = [...indexItems(inventory)].filter(([subject]) => deployed.has(subject));
+  return kept.some(([, item]) => isLive(item)) ? withItems(inventory, new Map(kept)) : inventory;
+}
+
 /**
  * Records at once what is new or has changed, and each loss only after it has lasted for an hour.
  *
- * @param readings.other what the other site has, if it could be read in full
  * @param now RFC 3339
  */
 export function mergeInventory(
   known: { inventory?: InventoryContents | undefined; held?: readonly HeldChange[] | undefined },
-  { active, other }: { active: InventoryContents; other: InventoryContents | undefined },
+  active: InventoryContents,
   now: string,
 ): { contents: InventoryContents; held: HeldChange[] } {
-  const [before, items, twins] = [
-    indexItems(known.inventory ?? active),
-    indexItems(active),
-    other && indexItems(other),
-  ];
-  const hasSurvivors = [...before].some(([subject, item]) => isLive(item) && isLive(items.get(subject)));
+  const [before, items] = [indexItems(known.inventory ?? active), indexItems(active)];
   const earlier = new Map(known.held?.map((one) => [one.subject, one]));
   const held: HeldChange[] = [];
   for (const [subject, item] of before) {
     const current = items.get(subject);
     const change = findLoss(item, current);
-    // A release removes a workload from both sites.
-    if (change === undefined || (change === 'Deleted' && hasSurvivors && twins?.has(subject) === false))
-      continue;
+    if (change === undefined) continue;
     const seen = earlier.get(subject);
     const since = seen?.change === change ? seen.since : now;
     if (Date.parse(now) - Date.parse(since) >= HOLD_MS) continue;
@@ -79,11 +89,16 @@ export function mergeInventory(
   return { contents: withItems(active, items), held };
 }
 
-/** While a move is unfinished, a site shows only a part of the application. A release may still add to it. */
+/** For a site that shows only a part of the application. A release or an autoscaler may still add to it. */
 export function extendInventory(inventory: InventoryContents, active: InventoryContents): InventoryContents {
   const items = indexItems(inventory);
-  for (const [subject, item] of indexItems(active))
-    if (isLive(item) && !isLive(items.get(subject))) items.set(subject, item);
+  for (const [subject, item] of indexItems(active)) {
+    const known = items.get(subject);
+    if (!isLive(item)) continue;
+    if (known === undefined || !isLive(known)) items.set(subject, item);
+    else if ('replicas' in known && 'replicas' in item)
+      items.set(subject, { ...known, replicas: Math.max(known.replicas, item.replicas) });
+  }
   return withItems(inventory, items);
 }
 

@@ -29,6 +29,11 @@ export const findDestination = ({ metadata, spec }: DRApplication, plan: string)
 export const findSiteState = ({ status }: Pick<DRApplication, 'status'>, site: string): SiteStatus['state'] =>
   status?.sites?.find(({ name }) => name === site)?.state ?? 'Unknown';
 
+export const runsWholeApplication = ({ status }: Pick<DRApplication, 'status'>, site: string): boolean =>
+  status?.sites?.some(
+    ({ name, state, partial }) => name === site && state === 'Running' && partial !== true,
+  ) === true;
+
 /** Refuses a move to where the application already runs alone. In any doubt, either direction is allowed (O13.6). */
 export function checkMove(application: DRApplication, to: string): PlanRefusal | undefined {
   const { activeSite, move } = application.status ?? {};
@@ -41,7 +46,7 @@ export function checkMove(application: DRApplication, to: string): PlanRefusal |
     destination === 'Stopped'
   )
     return undefined;
-  if (activeSite !== to && !(destination === 'Running' && source === 'Stopped')) return undefined;
+  if (activeSite !== to && !(runsWholeApplication(application, to) && source === 'Stopped')) return undefined;
   const { name } = application.metadata;
   return {
     reason: 'AlreadyAtSite',

@@ -5,7 +5,7 @@ import { countOf } from '../../core/text.js';
 import { findRecoveryReady } from '../readiness/names.js';
 import type { PlanRefusal } from '../reasons.js';
 import type { DRPlan } from '../types.js';
-import { findOtherSite, findSiteState, movePlanName } from './moves.js';
+import { findOtherSite, findSiteState, movePlanName, runsWholeApplication } from './moves.js';
 import type { DRApplication, SiteGap, SiteStatus } from './schema.js';
 import { INCOMPLETE_REASONS } from './survey.js';
 
@@ -100,9 +100,7 @@ const describeRunning = ({ name, running = [] }: SiteStatus): string =>
 /** Two running sites come first, because they may both take writes. */
 function findProblem(application: DRApplication): Refusal | undefined {
   const { metadata, spec, status: { move, activeSite, sites = [], gaps = [] } = {} } = application;
-  const listIn = (state: string): string[] =>
-    spec.sites.filter((site) => findSiteState(application, site) === state);
-  const [running, stopped] = [listIn('Running'), listIn('Stopped')];
+  const running = spec.sites.filter((site) => findSiteState(application, site) === 'Running');
   const either = spec.sites.map((site) => `"${movePlanName(metadata.name, site)}"`).join(' or ');
   if (running.length === 2)
     return {
@@ -116,10 +114,10 @@ function findProblem(application: DRApplication): Refusal | undefined {
     };
   const incomplete = gaps.filter(({ reason }) => INCOMPLETE_REASONS.includes(reason));
   if (incomplete[0] !== undefined) return { reason: incomplete[0].reason, message: describeGaps(incomplete) };
-  if (stopped.length === 2)
+  if (!running.some((site) => site === activeSite || runsWholeApplication(application, site)))
     return {
       reason: 'RunsNowhere',
-      message: `it runs at neither ${stopped.join(' nor ')}; run plan ${either}, for the site with the current data`,
+      message: `it runs at neither ${spec.sites.join(' nor ')}; run plan ${either}, for the site with the current data`,
     };
   if (activeSite !== undefined && running[0] !== activeSite)
     return {

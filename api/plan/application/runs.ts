@@ -1,5 +1,6 @@
 /** What the runs of an application's plans mean for its status (O13.6). The functions are pure. */
 import { isTerminalExecution } from '../../core/phase.js';
+import { listOpenAttempts } from '../effects/attempts.js';
 import { isSkipAllRevert } from '../effects/skip-all.js';
 import { isCatchUp } from '../runs/owed-steps.js';
 import { flatMapActions } from '../status-actions.js';
@@ -10,7 +11,11 @@ import { findDestination, findOtherSite } from './moves.js';
 import type { DRApplication, DRApplicationStatus } from './schema.js';
 
 /** An entry of the history of the plan that moves the application to `to`. */
-export type MoveRecord = ExecutionRecord & { to: string };
+export type MoveRecord = ExecutionRecord & {
+  to: string;
+  /** A move in the other direction has stopped halfway, and is still in effect. */
+  followsAttempt?: boolean;
+};
 
 /** An Approval of a move stands for work. */
 export const hasMoveEffect = (action: ActionStatus): boolean =>
@@ -39,9 +44,13 @@ export function listNewMoves(application: DRApplication, plans: readonly DRPlan[
   return plans
     .flatMap(({ metadata, status }) => {
       const to = findDestination(application, metadata.name);
+      const followsAttempt = plans.some(
+        (other) =>
+          other.metadata !== metadata && listOpenAttempts(other.status?.unrevertedAttempts).length > 0,
+      );
       return to === undefined
         ? []
-        : (status?.executionHistory ?? []).filter(isNew).map((record) => ({ ...record, to }));
+        : (status?.executionHistory ?? []).filter(isNew).map((record) => ({ ...record, to, followsAttempt }));
     })
     .sort((a, b) => timeOf(a.startTime) - timeOf(b.startTime));
 }
@@ -61,8 +70,8 @@ export function recordMove(
   run: DRPlanExecution | undefined,
 ): DRApplicationStatus {
   const { status = {} } = application;
-  const { inventory, held, surveyedAt } = status;
-  const isPlanned = run !== undefined && isNewPlannedRun(run);
+  const { inventory, held } = status;
+  const isPlanned = run?.spec.operationType === 'Execute' && (run.spec.runMode ?? 'Planned') === 'Planned';
   const { phase } = run?.status ?? (run === undefined ? record : {});
   const running = !isTerminalExecution(phase);
   // The end of a run that this one preempts is never recorded.
@@ -75,17 +84,14 @@ export function recordMove(
     run,
     phase,
   );
+  // Start leaves out the losses that a Planned run has read. If it changes nothing, an Emergency run may still need them.
+  const acceptsLosses = isPlanned && !running && (phase === 'Succeeded' || unfinished);
   return {
     ...forgetSurvey(status),
-    ...(isPlanned &&
+    held: isPlanned && !acceptsLosses ? held : undefined,
+    ...(acceptsLosses &&
       inventory &&
-      held && {
-        inventory: {
-          ...inventory,
-          ...applyLosses(inventory, held),
-          takenAt: surveyedAt ?? inventory.takenAt,
-        },
-      }),
+      held && { inventory: { ...inventory, ...applyLosses(inventory, held) } }),
     activeSite,
     move: {
       execution: record.name,
@@ -99,7 +105,7 @@ export function recordMove(
 /** A field that is absent stays as it was. */
 function judgeRun(
   application: DRApplication,
-  { to, operationType }: MoveRecord,
+  { to, operationType, followsAttempt = false }: MoveRecord,
   run: DRPlanExecution | undefined,
   phase: string | undefined,
 ): { activeSite?: string | undefined; unfinished?: boolean | undefined } {
@@ -108,7 +114,10 @@ function judgeRun(
   const isRevert = operationType === 'Revert';
   if (phase === 'Succeeded') {
     if (isRevert && run !== undefined && isSkipAllRevert(run.spec)) return { unfinished: false };
-    return { activeSite: isRevert ? findOtherSite(application, to) : to, unfinished: false };
+    return {
+      activeSite: isRevert ? findOtherSite(application, to) : to,
+      unfinished: isRevert && followsAttempt,
+    };
   }
   const stages = flatMapActions(run?.status?.stageStatuses ?? [], (action, _, { name }) =>
     hasMoveEffect(action) ? name : [],

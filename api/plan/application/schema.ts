@@ -102,6 +102,7 @@ const siteStatusSchema = z
         'Running, Stopped, Silent, Unreadable if access to it fails, or Unknown from a move to its survey.',
       ),
     since: time('When the state was first seen.'),
+    partial: z.boolean().optional().describe('It is Running, but not with all that the inventory runs.'),
     running: z
       .array(z.string())
       .max(MAX_NAMED_RUNNING)

@@ -3,7 +3,16 @@ import { canonicalJson } from '../../core/json.js';
 import { countOf, truncateWithEllipsis } from '../../core/text.js';
 import { withoutRegistry } from '../workloads.js';
 import { MAX_INVENTORY_ITEMS, type InventoryContents, type SiteSurvey } from './inventory.js';
-import { applyLosses, extendInventory, indexItems, isLive, mergeInventory, STARTED_LISTS } from './losses.js';
+import {
+  applyLosses,
+  dropRemoved,
+  extendInventory,
+  indexItems,
+  isLive,
+  mergeInventory,
+  runsAllOf,
+  STARTED_LISTS,
+} from './losses.js';
 import {
   MAX_GAPS,
   MAX_NAMED_RUNNING,
@@ -44,8 +53,27 @@ function findState(reading: SiteReading): SiteStatus['state'] {
   return gaps.some(({ reason }) => reason === 'NotListable') ? 'Unreadable' : 'Stopped';
 }
 
-export function recordSurvey(status: DRApplicationStatus, result: SurveyResult): DRApplicationStatus {
+const isPartial = (inventory: InventoryContents | undefined, reading: SiteReading | undefined): boolean =>
+  reading !== undefined &&
+  'survey' in reading &&
+  findState(reading) === 'Running' &&
+  !runsAllOf(inventory, reading.survey.contents);
+
+/** `takenAt` stays, because an Emergency run also starts what is newer than that. */
+function withoutRemoved(status: DRApplicationStatus, readings: readonly SiteReading[]): DRApplicationStatus {
+  const [{ inventory }, sites] = [status, readings.flatMap((reading) => readWhole(reading) ?? [])];
+  if (inventory === undefined || sites.length < readings.length) return status;
+  const contents = dropRemoved(inventory, sites);
+  return indexItems(contents).size === indexItems(inventory).size
+    ? status
+    : { ...status, inventory: { ...inventory, ...contents } };
+}
+
+export function recordSurvey(earlier: DRApplicationStatus, result: SurveyResult): DRApplicationStatus {
   const { readings, startedAt } = result;
+  const status = withoutRemoved(earlier, readings);
+  const readingOf = (name: string | undefined): SiteReading | undefined =>
+    readings.find(({ site }) => site === name);
   const isOnBoth = readings.every((reading) => findState(reading) === 'Running');
   const sites = readings.map((reading): SiteStatus => {
     const [before, state] = [status.sites?.find(({ name }) => name === reading.site), findState(reading)];
@@ -64,23 +92,27 @@ export function recordSurvey(status: DRApplicationStatus, result: SurveyResult):
   const running = sites.filter(({ state }) => state === 'Running').map(({ name }) => name);
   const alone = running.length === 1 ? running[0] : undefined;
   // A site that cannot be read may be the one that matters.
-  const proven = sites.some(({ state }) => state === 'Stopped') ? alone : undefined;
+  const isProven =
+    sites.some(({ state }) => state === 'Stopped') && !isPartial(status.inventory, readingOf(alone));
+  const proven = isProven ? alone : undefined;
   const activeSite =
     result.isStandby === true ? (proven ?? status.activeSite) : (status.activeSite ?? proven);
   const source = [activeSite ?? alone, result.source].find(
     (site) => site !== undefined && running.includes(site),
   );
-  const updated = updateInventory(status, readings, source, startedAt);
+  const isFragment =
+    status.move?.unfinished === true ||
+    (source !== activeSite && isPartial(status.inventory, readingOf(source)));
+  const updated = updateInventory(status, readingOf(source), { isFragment, now: startedAt });
   const isTooLarge = STARTED_LISTS.some(
     (list) => (updated.inventory?.[list].length ?? 0) > MAX_INVENTORY_ITEMS,
   );
   const next = { ...status, ...(isTooLarge ? {} : updated), activeSite, sites, surveyedAt: startedAt };
+  for (const site of sites) if (isPartial(next.inventory, readingOf(site.name))) site.partial = true;
   const gaps = [
     ...readings.flatMap((reading) => listSiteGaps(reading, status.gaps ?? [])),
     ...(isTooLarge ? [TOO_LARGE] : []),
-    ...readings.flatMap((reading) =>
-      listTwinGaps(next, reading, readWhole(readings.find(({ site }) => site === source))),
-    ),
+    ...readings.flatMap((reading) => listTwinGaps(next, reading, readWhole(readingOf(source)))),
   ];
   return { ...next, gaps: gaps.length === 0 ? undefined : limitGaps(gaps) };
 }
@@ -91,37 +123,32 @@ const TOO_LARGE: SiteGap = {
   message: `the inventory holds at most ${MAX_INVENTORY_ITEMS} workloads, CronJobs and autoscalers each; split the application`,
 };
 
+/** @param options.isFragment the site runs only a part of the application, without having lost the rest */
 function updateInventory(
   status: DRApplicationStatus,
-  readings: readonly SiteReading[],
-  source: string | undefined,
-  now: string,
+  source: SiteReading | undefined,
+  { isFragment, now }: { isFragment: boolean; now: string },
 ): Pick<DRApplicationStatus, 'inventory' | 'held'> {
-  const { inventory, move } = status;
-  const active = readWhole(readings.find(({ site }) => site === source));
+  const { inventory } = status;
+  const active = readWhole(source);
   // Losses that no survey confirms must neither age nor reach a Planned run.
   if (source === undefined || active === undefined) return { inventory, held: undefined };
   const isSame = (contents: InventoryContents, site: string): boolean =>
     canonicalJson({ ...contents, site }) === canonicalJson({ ...inventory, takenAt: undefined });
   const record = (contents: InventoryContents, site: string): DRApplicationStatus['inventory'] =>
     isSame(contents, site) ? inventory : { ...contents, site, takenAt: now };
-  if (move?.unfinished === true)
+  if (isFragment)
     return {
       inventory: inventory && record(extendInventory(inventory, active), inventory.site),
       held: undefined,
     };
-  const other = readWhole(readings.find(({ site }) => site !== source));
   // No run reads these two lists.
   const [claims, entryPoints] = [
     active.claims.slice(0, MAX_INVENTORY_ITEMS),
     active.entryPoints.slice(0, MAX_INVENTORY_ITEMS),
   ];
-  const { contents, held } = mergeInventory(
-    status,
-    { active: { ...active, claims, entryPoints }, other },
-    now,
-  );
-  return { inventory: record(contents, source), held: held.length === 0 ? undefined : held };
+  const { contents, held } = mergeInventory(status, { ...active, claims, entryPoints }, now);
+  return { inventory: record(contents, source.site), held: held.length === 0 ? undefined : held };
 }
 
 /** An outage closes no gap, and it is when the gaps matter. */

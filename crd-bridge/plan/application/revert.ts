@@ -1,12 +1,16 @@
 /** Finds what makes the revert of a move unsafe, so that the way back is the other plan (O13.7). */
+import { formatTruncatedList } from '../../../api/core/text.js';
 import { changesNothing } from '../../../api/plan/actions/action-defaults.js';
+import { applyLosses, indexItems, isLive } from '../../../api/plan/application/losses.js';
 import {
   findDestination,
   findOtherSite,
   findSiteState,
   movePlanName,
+  runsWholeApplication,
 } from '../../../api/plan/application/moves.js';
 import { hasMoveEffect } from '../../../api/plan/application/runs.js';
+import type { DRApplication } from '../../../api/plan/application/schema.js';
 import { formatRisk, type Risk } from '../../../api/plan/consent.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
@@ -15,24 +19,63 @@ import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/pla
 import type { DrDeps } from '../types.js';
 import { findApplicationOf } from './owned.js';
 
-const listStageActions = ({ status }: DRPlanExecution, stage: string): PlacedAction[] =>
-  listPlacedActions(status?.stageStatuses ?? []).filter(
-    ({ path, position }) => path.startsWith(`${stage}/`) && status?.undone?.includes(position) !== true,
-  );
+const MAX_NAMED = 3;
 
-/** The Stop of a run that has started the new site without stopping the old one. Its undo would start nothing. */
-export const findIdleStop = (run: DRPlanExecution): PlacedAction | undefined =>
-  listStageActions(run, 'start').some(({ status }) => hasMoveEffect(status))
-    ? listStageActions(run, 'stop').find(
-        ({ type, status }) =>
-          type === 'Workloads' && (status.phase !== 'Succeeded' || status.effect === 'None'),
-      )
+const listAllStageActions = ({ status }: DRPlanExecution, stage: string): PlacedAction[] =>
+  listPlacedActions(status?.stageStatuses ?? []).filter(({ path }) => path.startsWith(`${stage}/`));
+
+const listStageActions = (run: DRPlanExecution, stage: string): PlacedAction[] =>
+  listAllStageActions(run, stage).filter(({ position }) => run.status?.undone?.includes(position) !== true);
+
+const listEffects = (run: DRPlanExecution, stage: string): PlacedAction[] =>
+  listStageActions(run, stage).filter(({ status }) => hasMoveEffect(status));
+
+/** Only a new survey shows whether the revert of such a run would move all of the application. */
+export const hasStartedNewSite = (run: DRPlanExecution): boolean => listEffects(run, 'start').length > 0;
+
+/** @returns undefined if a step has not recorded its objects */
+function listMovedObjects(runs: readonly DRPlanExecution[], stage: 'stop' | 'start'): string[] | undefined {
+  const lists = runs
+    .flatMap((run) => listEffects(run, stage))
+    .map(({ status }) => (status.phase === 'Succeeded' ? status.outputs?.resourceRefs : undefined));
+  return lists.includes(undefined)
+    ? undefined
+    : lists.flatMap((list = []) => list.map(({ namespace, kind, name }) => `${namespace}/${kind}/${name}`));
+}
+
+/** @param runs the run to revert, and its earlier attempts */
+function findIncompleteReturn(
+  application: DRApplication,
+  to: string,
+  runs: readonly DRPlanExecution[],
+): string | undefined {
+  const { inventory, held = [] } = application.status ?? {};
+  const from = findOtherSite(application, to);
+  if (!runs.some(hasStartedNewSite)) return undefined;
+  const items = inventory === undefined ? [] : [...indexItems(applyLosses(inventory, held))];
+  const listOmitted = (moved: readonly string[] | undefined): string[] =>
+    items.flatMap(([subject, item]) => (isLive(item) && moved?.includes(subject) === false ? subject : []));
+  const left = listOmitted(listMovedObjects(runs, 'start'));
+  if (left.length > 0)
+    return `${formatTruncatedList(left, MAX_NAMED)} has started at ${to} since, and a revert would leave it there`;
+  const state = findSiteState(application, from);
+  if ((state !== 'Stopped' && state !== 'Running') || runsWholeApplication(application, from))
+    return undefined;
+  const stopped = listMovedObjects(runs, 'stop');
+  const isStopDone = runs.some((run) =>
+    listEffects(run, 'stop').some(({ status }) => status.phase === 'Succeeded'),
+  );
+  const idle = listOmitted(stopped ?? (isStopDone ? undefined : []));
+  return idle.length > 0 || (stopped?.length === 0 && state === 'Stopped')
+    ? `a revert starts only what its run has stopped, which leaves out ${formatTruncatedList(idle, MAX_NAMED) || 'everything'} at ${from}`
     : undefined;
+}
 
 export function listRevertRisks(
   deps: Pick<DrDeps, 'caches'>,
   target: DRPlanExecution,
   snapshot: Snapshot,
+  attempts: readonly DRPlanExecution[],
 ): Risk[] {
   const { planRef } = target.spec;
   const plan = deps.caches.plans.get(target.metadata.namespace, planRef);
@@ -42,10 +85,12 @@ export function listRevertRisks(
   const from = findOtherSite(application, to);
   const toRisk = ({ path }: PlacedAction, refusal: string | undefined): Risk => ({
     entry: formatRisk('NoRollback', `${planRef}/${path}`),
-    refusal:
-      refusal &&
-      `${refusal}, so fail back instead: drover run ${movePlanName(application.metadata.name, from)} -n ${target.metadata.namespace}`,
+    refusal,
   });
+  const formatRun = (site: string): string =>
+    `drover run ${movePlanName(application.metadata.name, site)} -n ${target.metadata.namespace}`;
+  const withFailback = (cause: string | undefined): string | undefined =>
+    cause && `${cause}, so fail back instead: ${formatRun(from)}`;
   const writes = ({ position, type, status }: PlacedAction): boolean => {
     const [stage = 0, workflow = 0, action = 0] = position.split('/').map(Number);
     return (
@@ -53,26 +98,29 @@ export function listRevertRisks(
       (type === 'Approval' || !changesNothing(resolveBody(snapshot, { stage, workflow, action }).action))
     );
   };
-  const stop = findIdleStop(target);
-  const isStopped = findSiteState(application, from) === 'Stopped';
+  const findStopRefusal = (runs: readonly DRPlanExecution[]): string | undefined => {
+    const { activeSite, move } = application.status ?? {};
+    // Otherwise nothing has moved, or the revert of a newer attempt has made these checks.
+    if (activeSite !== to || move?.running === true) return undefined;
+    const steps = runs.flatMap((run) =>
+      ['data', 'start'].flatMap((stage) => listAllStageActions(run, stage)),
+    );
+    return steps.some(({ status }) => hasMoveEffect(status))
+      ? withFailback(findIncompleteReturn(application, to, runs))
+      : `${to} was the active site before this run, and a revert would make it ${from}, so finish the move instead: ${formatRun(to)}`;
+  };
+  const stop = listStageActions(target, 'stop').find(({ type }) => type === 'Workloads');
   return [
     ...listStageActions(target, 'data')
       .filter(writes)
       .map((step) =>
         toRisk(
           step,
-          `the data has moved to ${to}, and a revert would start ${from} without what was written since`,
+          withFailback(
+            `the data has moved to ${to}, and a revert would start ${from} without what was written since`,
+          ),
         ),
       ),
-    ...(stop === undefined
-      ? []
-      : [
-          toRisk(
-            stop,
-            isStopped
-              ? `nothing runs at ${from}, and a revert starts only what its run has stopped`
-              : undefined,
-          ),
-        ]),
+    ...(stop === undefined ? [] : [toRisk(stop, findStopRefusal([target, ...attempts]))]),
   ];
 }

@@ -22,7 +22,7 @@ import { rejectStart, throwIfRejected } from '../start/start-rejected.js';
 import type { DrDeps } from '../types.js';
 import { followMoves, type MoveDeps } from './moves.js';
 import { findApplicationOf, listOwnedPlans } from './owned.js';
-import { findIdleStop } from './revert.js';
+import { hasStartedNewSite } from './revert.js';
 
 type Deps = MoveDeps & Pick<DrDeps, 'log'>;
 
@@ -100,8 +100,8 @@ export async function awaitMove(
         `execution "${move.execution}" is moving its application; wait for it to finish, or cancel it`,
       ),
     );
-  const mayStopAll = target !== undefined && !isSkipAllRevert(spec) && findIdleStop(target) !== undefined;
-  const needsSurvey = isPlanned || (mayStopAll && !isLocked);
+  const movesBack = target !== undefined && !isSkipAllRevert(spec) && hasStartedNewSite(target);
+  const needsSurvey = isPlanned || (movesBack && !isLocked);
   const ready = findCondition(application.status?.conditions, 'Ready');
   if (
     isPlanned &&

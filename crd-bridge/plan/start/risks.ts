@@ -46,7 +46,7 @@ export async function checkStartRisks(
   if (isSkipAllRevert(execution.spec)) return undefined;
   if (nestingOf(execution) !== undefined) {
     const contested = target && (await listContestedUndos(deps, execution, { target, attempts, snapshot }));
-    const moved = target && listRevertRisks(deps, target, snapshot);
+    const moved = target && listRevertRisks(deps, target, snapshot, attempts);
     return checkConsent(execution.spec.accept ?? [], [...(contested ?? []), ...(moved ?? [])], () => false);
   }
   if (target !== undefined) return checkRevertRisks(deps, execution, { target, attempts, snapshot });
@@ -91,7 +91,7 @@ async function checkRevertRisks(
   return checkConsent(
     accept,
     [
-      ...listRevertRisks(deps, target, snapshot),
+      ...listRevertRisks(deps, target, snapshot, attempts),
       ...missing,
       ...contested,
       ...silent.flat(),

@@ -1,6 +1,7 @@
 /** Decides what Stop and Start write (S18.2, S18.5). Pure. */
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import type { Inventory } from '../../../../api/plan/application/inventory.js';
+import { indexItems, isLive } from '../../../../api/plan/application/losses.js';
 import { CRON_JOB, ROLLOUT, SCALED_OBJECT } from '../../../../api/plan/workloads.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import type { ObjectTask } from '../../objects/object-task.js';
@@ -120,6 +121,8 @@ export interface StartPlan {
   guessed: string[];
   /** What the inventory does not have, and stays stopped. */
   left: string[];
+  /** What the inventory has stopped, and the site runs. */
+  stopped: string[];
 }
 
 interface StartContext {
@@ -153,7 +156,9 @@ function startsUnknown(
   { inventory, isEmergency, plan }: StartContext,
   mayGuess = true,
 ): boolean {
-  const isNewer = Date.parse(object.metadata.creationTimestamp ?? '') > Date.parse(inventory?.takenAt ?? '');
+  // A creation time has no fractions of a second.
+  const isNewer =
+    Date.parse(object.metadata.creationTimestamp ?? '') + 1000 > Date.parse(inventory?.takenAt ?? '');
   const starts = mayGuess && (inventory === undefined || (isEmergency && isNewer));
   (starts ? plan.guessed : plan.left).push(formatName(object));
   return starts;
@@ -162,8 +167,7 @@ function startsUnknown(
 function resumeAutoscaler(object: KubeObject, group: Change['group'], context: StartContext): Change[] {
   const entry = findEntry(context.inventory?.autoscalers, object);
   if (entry === undefined && isPaused(object) && !startsUnknown(object, context)) return [];
-  if (entry?.paused !== true || !isPaused(object))
-    return [annotate(object, group, { [KEDA_PAUSE]: null, [KEDA_PAUSE_AT]: null })];
+  if (entry?.paused !== true) return [annotate(object, group, { [KEDA_PAUSE]: null, [KEDA_PAUSE_AT]: null })];
   // It stays paused, but must not hold its workload at another count than the old site did.
   return readPausedReplicas(object) === undefined
     ? []
@@ -260,13 +264,23 @@ function listMissing(
   return keys.filter((key) => isWanted(key) && !present.has(formatName(toObjectName(key))));
 }
 
+/** A release without a count starts its workload at the standby too. An Emergency run's inventory is too old to stop one. */
+function planStrays(starts: readonly Change[], { site, inventory, isEmergency }: StartContext): Change[] {
+  if (inventory === undefined || isEmergency || starts.length === 0) return [];
+  const [entries, started] = [indexItems(inventory), new Set(starts.map(({ object }) => object))];
+  return planStop(site).filter(({ object, isNeeded }) => {
+    const entry = entries.get(formatName(object));
+    return isNeeded && !started.has(object) && entry !== undefined && !isLive(entry);
+  });
+}
+
 export function planStart(
   site: Site,
   scope: SurveyScope,
   { inventory, isEmergency }: { inventory: Inventory | undefined; isEmergency: boolean },
 ): StartPlan {
   const missing = inventory === undefined ? [] : listMissing(inventory, site, scope);
-  const plan: StartPlan = { changes: [], missing, guessed: [], left: [] };
+  const plan: StartPlan = { changes: [], missing, guessed: [], left: [], stopped: [] };
   const context = { site, inventory, isEmergency, plan };
   const changes = [
     ...site.workloads.flatMap((workload) => startWorkload(workload, context)),
@@ -274,5 +288,10 @@ export function planStart(
     ...site.scaledJobs.flatMap((one) => resumeAutoscaler(one, 'scheduler', context)),
     ...site.cronJobs.flatMap((cronJob) => resumeCronJob(cronJob, context)),
   ];
-  return { ...plan, changes: sortByGroup(changes, ['statefulSet', 'workload', 'scaler', 'scheduler']) };
+  const strays = planStrays(changes, context);
+  return {
+    ...plan,
+    changes: sortByGroup([...changes, ...strays], ['statefulSet', 'workload', 'scaler', 'scheduler']),
+    stopped: strays.map(({ object }) => formatName(object)),
+  };
 }

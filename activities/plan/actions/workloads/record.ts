@@ -1,8 +1,10 @@
 /** The prior state of a Workloads action: what it took from its application, and each object before its first write. */
 import type { Inventory } from '../../../../api/plan/application/inventory.js';
+import { applyLosses } from '../../../../api/plan/application/losses.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
+import { isStopped } from '../../../../api/plan/effects/stops.js';
 import { renderString } from '../../../../api/plan/template/render.js';
-import { applicationKeyOf } from '../../../../api/plan/workloads.js';
+import { applicationKeyOf, SCALED_OBJECT } from '../../../../api/plan/workloads.js';
 import { keyOf } from '../../../../kube/client.js';
 import { isForbidden, isKindNotFound } from '../../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
@@ -13,6 +15,7 @@ import { forwardOwner, isUnsealedRun } from '../objects/object-action.js';
 import { readPriorDocuments } from '../objects/object-capture.js';
 import { SELECTED_BY } from './changes.js';
 import type { Change } from './changes.js';
+import { findTarget, formatName, isOfType, isSameName } from './site.js';
 
 /** What an action takes from its DRApplication, which it reads once. */
 export interface ApplicationFacts {
@@ -35,8 +38,12 @@ export async function readApplication({
     if (isKindNotFound(error) || (isForbidden(error) && task.run.runMode === 'Emergency')) return undefined;
     throw error;
   });
+  const { inventory, held = [] } = (operation === 'Start' ? found?.status : undefined) ?? {};
   return {
-    inventory: operation === 'Start' ? found?.status?.inventory : undefined,
+    inventory: inventory && {
+      ...inventory,
+      ...applyLosses(inventory, task.run.runMode === 'Planned' ? held : []),
+    },
     covered: (found?.spec.data ?? []).flatMap(({ covers }) => covers),
   };
 }
@@ -76,6 +83,21 @@ export function loadRecord(attempt: Attempt): ReturnType<Attempt['priors']['find
   return task.direction === 'undo' || task.prior === undefined
     ? Promise.resolve({ ok: true, state: undefined })
     : priors.find(forwardOwner(attempt), task.prior, { byDigest: isUnsealedRun(attempt) });
+}
+
+/** What the undo of a Stop starts again: the objects that ran before any of its attempts, and what their autoscalers start. */
+export async function listStopped(changes: readonly Change[], attempt: Attempt): Promise<ObjectKey[]> {
+  const record = await loadRecord(attempt);
+  const documents = record.ok ? record.state?.documents : undefined;
+  const stopped =
+    documents?.flatMap(({ object, part }) =>
+      object === null || isStopped({ ...object, ...part?.value }) ? [] : object,
+    ) ?? changes.flatMap(({ object, isNeeded }) => (isNeeded ? object : []));
+  const targets = stopped.filter((object) => isOfType(object, SCALED_OBJECT)).map(findTarget);
+  const scaled = changes.flatMap(({ object }) =>
+    targets.some((one) => isSameName(one, object)) ? object : [],
+  );
+  return [...new Map([...stopped, ...scaled].map((object) => [formatName(object), keyOf(object)])).values()];
 }
 
 /** Adds the objects that have appeared since the capture. It must succeed before they are written. */

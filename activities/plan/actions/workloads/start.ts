@@ -64,8 +64,9 @@ export async function startWorkloads(plan: StartPlan, session: Session): Promise
     inventory &&
     formatDuration(Math.max(1, Math.round((Date.now() - Date.parse(inventory.takenAt)) / 1000)) * 1000);
   const message = [
-    `${countOf(plan.changes.length, 'object')} started${inventory ? ` from the inventory of ${inventory.site}, which is ${age} old` : ''}`,
+    `${countOf(plan.changes.length - plan.stopped.length, 'object')} started${inventory ? ` from the inventory of ${inventory.site}, which is ${age} old` : ''}`,
     plan.missing.length > 0 && describeMissing(plan),
+    plan.stopped.length > 0 && `stopped, as in the inventory: ${formatNames(plan.stopped)}`,
     ...describeDefaults(plan, session),
     ...session.notes,
   ];

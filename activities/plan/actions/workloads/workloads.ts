@@ -28,6 +28,7 @@ import {
   buildFactsDocument,
   buildMissingDocuments,
   findRecordedFacts,
+  listStopped,
   loadRecord,
   readApplication,
 } from './record.js';
@@ -134,7 +135,7 @@ async function run(attempt: Attempt): Promise<AttemptResult> {
   const record = await loadRecord(attempt);
   if (!record.ok) return refusalResult({ reason: record.reason, message: record.message });
   const recorded = record.state && findRecordedFacts(record.state);
-  // A user may have covered more since an earlier attempt, but its counts stay.
+  // A user may have covered more since an earlier attempt, and a release may have added or removed a workload.
   const current =
     recorded === undefined || attempt.task.resume !== undefined ? await readApplication(attempt) : recorded;
   let hasBegun = false;
@@ -144,7 +145,7 @@ async function run(attempt: Attempt): Promise<AttemptResult> {
   };
   const session = openSession(
     { ...attempt, beforeEffect },
-    { ...current, inventory: (recorded ?? current).inventory },
+    { ...current, inventory: current.inventory ?? recorded?.inventory },
   );
   const result = await perform(session).catch((error: unknown) =>
     objectErrorToResult(error, undefined, attempt, hasBegun ? 'Unknown' : 'None'),
@@ -168,10 +169,10 @@ async function perform(session: Session): Promise<AttemptResult> {
   if ('kind' in admitted) return admitted;
   const result = await (start === undefined ? stopWorkloads(site, session) : startWorkloads(start, session));
   if (result.kind !== 'succeeded' || changes.length > MAX_OBJECTS) return result;
-  return {
-    ...result,
-    outputs: { ...result.outputs, resourceRefs: changes.map(({ object }) => keyOf(object)) },
-  };
+  const resourceRefs = start
+    ? changes.map(({ object }) => keyOf(object))
+    : await listStopped(changes, session.attempt);
+  return { ...result, outputs: { ...result.outputs, resourceRefs } };
 }
 
 async function undo(attempt: Attempt): Promise<AttemptResult> {
