@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 
 /** @type {[group: string, pattern: RegExp][]} The group decides which step runs a file. The first match applies. */
 const GROUPS = [
-  ['models', /^test\/(fuzz\/(placement|migration|task-flow)\b|compat\/changed-histories)/],
+  ['models', /^test\/(fuzz\/(placement|migration|task-flow|application)\b|compat\/changed-histories)/],
   ['unit', /^(?!test\/)|^test\/(fuzz|compat)\//],
   ['systems', /^test\/systems\//],
   ['release', /^test\/release\//],

@@ -20,6 +20,7 @@ import { captureAndRun } from '../support/resource-actions.js';
 import { startSecondCluster, type SecondCluster } from '../support/second-cluster.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, openStack, poll } from '../support/stack.js';
+import { custom, installCustomKinds } from './custom-kinds.js';
 import { cronJob, readState, workload } from './support.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';
 import type { KubeClient } from '../../kube/client.js';
@@ -28,41 +29,11 @@ import type { ActionDriver } from '../support/attempts.js';
 
 const PAUSE = 'autoscaling.keda.sh/paused';
 const POD = { apiVersion: 'v1', kind: 'Pod' };
-const CUSTOM: Record<string, [group: string, scale?: object]> = {
-  Rollout: ['argoproj.io', { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.HPAReplicas' }],
-  ScaledObject: ['keda.sh'],
-  ScaledJob: ['keda.sh'],
-  Pool: ['example.test', { specReplicasPath: '.spec.size', statusReplicasPath: '.status.size' }],
-};
-const custom = (kind: string, namespace: string, name: string, spec: object, annotations = {}) => ({
-  apiVersion: `${CUSTOM[kind][0]}/v1alpha1`,
-  kind,
-  metadata: { namespace, name, annotations },
-  spec,
-});
 
 let second: SecondCluster;
 beforeAll(async () => {
   second = await startSecondCluster();
-  for (const [kind, [group, scale]] of Object.entries(CUSTOM)) {
-    const plural = `${kind.toLowerCase()}s`;
-    const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
-    const crd = await second.kube.create({
-      apiVersion: 'apiextensions.k8s.io/v1',
-      kind: 'CustomResourceDefinition',
-      metadata: { name: `${plural}.${group}` },
-      spec: {
-        group,
-        scope: 'Namespaced',
-        names: { kind, plural },
-        versions: [{ name: 'v1alpha1', served: true, storage: true, schema, subresources: { scale } }],
-      },
-    });
-    await poll(
-      () => second.kube.get(keyOf(crd)),
-      (found) => condition(found, 'Established')?.status === 'True',
-    );
-  }
+  await installCustomKinds(second.kube);
 });
 afterAll(() => second.close());
 

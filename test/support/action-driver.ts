@@ -36,6 +36,22 @@ export interface ActionTestEnvironment {
   close(): Promise<void>;
 }
 
+export const buildRunIdentity = (
+  namespace: string,
+  { name, uid = '' }: KubeObject['metadata'],
+): RunIdentity => ({
+  cluster: 'test',
+  namespace,
+  name,
+  uid,
+  plan: { name: 'plan', namespace, uid: randomUUID() },
+  operation: 'Execute',
+  runMode: 'Planned',
+  snapshot: { name: 'none', namespace, digest: '', parts: 0 },
+  // Handlers assume that the task is already verified, and read only the key ID from the seal.
+  seal: `${sealer.keyId()}.`,
+});
+
 export async function openActionTestEnvironment(kubeconfig: string): Promise<ActionTestEnvironment> {
   const kube = connect(kubeconfig);
   const namespace = `actions-${randomUUID().slice(0, 8)}`;
@@ -51,22 +67,10 @@ export async function openActionTestEnvironment(kubeconfig: string): Promise<Act
     metadata: { name: 'run', namespace },
     spec: { planRef: 'plan', operationType: 'Execute' },
   });
-  const run: RunIdentity = {
-    cluster: 'test',
-    namespace,
-    name: 'run',
-    uid: execution.metadata.uid ?? '',
-    plan: { name: 'plan', namespace, uid: randomUUID() },
-    operation: 'Execute',
-    runMode: 'Planned',
-    snapshot: { name: 'none', namespace, digest: '', parts: 0 },
-    // Handlers assume that the task is already verified, and read only the key ID from the seal.
-    seal: `${sealer.keyId()}.`,
-  };
   return {
     kube,
     namespace,
-    run,
+    run: buildRunIdentity(namespace, execution.metadata),
     async close() {
       await kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: namespace });
     },

@@ -39,8 +39,12 @@ export interface MemoryApi {
 const failure = (code: number, reason: string, message: string): KubeError =>
   new KubeError(message, { code, reason });
 
-/** Creates an empty server. */
-export function createMemoryApi(): MemoryApi {
+/**
+ * Creates an empty server.
+ *
+ * @param setDefaults replaces the defaults of a Thing, for other kinds
+ */
+export function createMemoryApi(setDefaults?: (object: KubeObject) => KubeObject): MemoryApi {
   const store = new Map<string, Stored>();
   let version = 0;
   let addresses = 0;
@@ -55,6 +59,7 @@ export function createMemoryApi(): MemoryApi {
       if (Object.keys(metadata[field] ?? {}).length === 0) delete metadata[field];
     }
     if (isObject(next.data) && Object.keys(next.data).length === 0) delete next.data;
+    if (setDefaults !== undefined) return setDefaults(next);
     if (!isObject(next.spec)) return next;
     const { spec } = next;
     spec.replicas ??= 1;
