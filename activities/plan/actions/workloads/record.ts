@@ -1,5 +1,9 @@
 /** The prior state of a Workloads action: what it took from its application, and each object before its first write. */
-import type { Inventory } from '../../../../api/plan/application/inventory.js';
+import {
+  listDeclarations,
+  type Declarations,
+  type Inventory,
+} from '../../../../api/plan/application/inventory.js';
 import { applyLosses } from '../../../../api/plan/application/losses.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
 import { isStopped } from '../../../../api/plan/effects/stops.js';
@@ -21,6 +25,9 @@ import { findTarget, formatName, isOfType, isSameName } from './site.js';
 export interface ApplicationFacts {
   inventory?: Inventory | undefined;
   covered: string[];
+  hasTraffic?: boolean | undefined;
+  /** What the last survey has found in Git for the action's site. */
+  declarations?: Declarations | undefined;
 }
 
 export async function readApplication({
@@ -45,6 +52,11 @@ export async function readApplication({
       ...applyLosses(inventory, task.run.runMode === 'Planned' ? held : []),
     },
     covered: (found?.spec.data ?? []).flatMap(({ covers }) => covers),
+    hasTraffic: found?.spec.traffic?.length !== 0,
+    declarations: listDeclarations(
+      found?.status?.gaps,
+      renderString(action.target?.kubeconfigSecretRef.name ?? '', scope),
+    ),
   };
 }
 
