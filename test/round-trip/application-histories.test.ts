@@ -1,4 +1,4 @@
-/** The histories and the oracle of test/fuzz/application on a real stack, where no hour passes and runs halt only at approvals. */
+/** The histories and the oracle of test/fuzz/application on a real stack, where no hour passes, no Flux runs, and runs halt only at approvals. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import type { DRPlanExecution } from '../../api/plan/types.js';
@@ -49,7 +49,9 @@ function toInstallation(sites: RelayedSites): Installation {
 }
 
 const generated = fc.sample(
-  generateHistory(8).filter(({ events }) => events.length > 4),
+  generateHistory(8)
+    .filter(({ events }) => events.length > 4)
+    .map((one) => ({ ...one, isContested: false })),
   {
     numRuns: Number(cases),
     seed: Number(seed),
@@ -59,10 +61,12 @@ const generated = fc.sample(
 const histories: [string, History][] =
   given === undefined
     ? [
-        ...Object.entries(EXAMPLES).filter(([, { events }]) =>
-          events.every(
-            (one) => one.do !== 'move' || [undefined, 'data', 'traffic'].includes(one.halt as string),
-          ),
+        ...Object.entries(EXAMPLES).filter(
+          ([, { events, isContested }]) =>
+            isContested !== true &&
+            events.every(
+              (one) => one.do !== 'move' || [undefined, 'data', 'traffic'].includes(one.halt as string),
+            ),
         ),
         ...generated.map((one, index): [string, History] => [
           `generated history ${index} of seed ${seed}`,

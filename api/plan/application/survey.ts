@@ -62,9 +62,14 @@ const isPartial = (inventory: InventoryContents | undefined, reading: SiteReadin
   !runsAllOf(inventory, reading.survey.contents);
 
 /** `takenAt` stays, because an Emergency run also starts what is newer than that. */
-function withoutRemoved(status: DRApplicationStatus, readings: readonly SiteReading[]): DRApplicationStatus {
+function withoutRemoved(
+  status: DRApplicationStatus,
+  { readings, hasSwitch }: SurveyResult,
+): DRApplicationStatus {
   const [{ inventory }, sites] = [status, readings.flatMap((reading) => readWhole(reading) ?? [])];
   if (inventory === undefined || sites.length < readings.length) return status;
+  // Between a Stop and a Start, a switch may leave both sites without the workloads.
+  if (hasSwitch === true && !readings.some((reading) => findState(reading) === 'Running')) return status;
   const contents = dropRemoved(inventory, sites);
   return indexItems(contents).size === indexItems(inventory).size
     ? status
@@ -73,7 +78,7 @@ function withoutRemoved(status: DRApplicationStatus, readings: readonly SiteRead
 
 export function recordSurvey(earlier: DRApplicationStatus, result: SurveyResult): DRApplicationStatus {
   const { readings, startedAt } = result;
-  const status = withoutRemoved(earlier, readings);
+  const status = withoutRemoved(earlier, result);
   const readingOf = (name: string | undefined): SiteReading | undefined =>
     readings.find(({ site }) => site === name);
   const isOnBoth = readings.every((reading) => findState(reading) === 'Running');

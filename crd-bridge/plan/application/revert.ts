@@ -49,7 +49,7 @@ function findIncompleteReturn(
   to: string,
   runs: readonly DRPlanExecution[],
 ): string | undefined {
-  const { inventory, held = [] } = application.status ?? {};
+  const { inventory, held = [], gaps = [] } = application.status ?? {};
   const from = findOtherSite(application, to);
   if (!runs.some(hasStartedNewSite)) return undefined;
   const items = inventory === undefined ? [] : [...indexItems(applyLosses(inventory, held))];
@@ -58,6 +58,14 @@ function findIncompleteReturn(
   const left = listOmitted(listMovedObjects(runs, 'start'));
   if (left.length > 0)
     return `${formatTruncatedList(left, MAX_NAMED)} has started at ${to} since, and a revert would leave it there`;
+  const lacking = gaps.filter(
+    ({ site, reason }) => site === from && ['TwinMissing', 'MissingNamespace'].includes(reason),
+  );
+  if (lacking.length > 0)
+    return `${from} lacks ${formatTruncatedList(
+      lacking.map(({ subject }) => subject),
+      MAX_NAMED,
+    )}`;
   const state = findSiteState(application, from);
   if ((state !== 'Stopped' && state !== 'Running') || runsWholeApplication(application, from))
     return undefined;

@@ -28,6 +28,8 @@ export type Event =
 export interface History {
   /** Without a data step, a move can be reverted. */
   hasData: boolean;
+  /** Git has counts for each site, and Flux puts them back until the team has it ignore them after the events. */
+  isContested?: boolean;
   events: Event[];
   /** A site that is lost after the events, until the application runs at the other. */
   lost?: Role | undefined;
@@ -74,6 +76,7 @@ const weighted: [number, fc.Arbitrary<Event>][] = [
 export const generateHistory = (maxLength: number): fc.Arbitrary<History> =>
   fc.record({
     hasData: fc.boolean(),
+    isContested: one(false, false, false, true),
     events: fc.array(fc.oneof(...weighted.map(([weight, arbitrary]) => ({ weight, arbitrary }))), {
       maxLength,
       size: 'max',

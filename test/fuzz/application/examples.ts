@@ -75,6 +75,25 @@ export const EXAMPLES: Record<string, History> = {
     { do: 'demand', count: 2 },
     REVERT,
   ),
+  'a revert stops and starts what has been deployed again': history(
+    false,
+    move('Planned'),
+    WIPE,
+    { do: 'wipe', site: 'standby', namespaces: [1] },
+    { do: 'sync' },
+    { do: 'scale', pick: 0, count: 2 },
+    REVERT,
+  ),
+  'a revert does not return to a site that lacks a namespace': history(
+    false,
+    move('Planned'),
+    { do: 'wipe', site: 'standby', namespaces: [1] },
+    REVERT,
+  ),
+  'an Emergency run outlasts a syncer that has the counts, also at the site that returns': {
+    ...history(true, { do: 'lose', site: 'active' }, move('Emergency'), { do: 'upgrade' }, { do: 'return' }),
+    isContested: true,
+  },
   'a revert does not finish the move before it': history(
     true,
     move('Planned', 'traffic'),

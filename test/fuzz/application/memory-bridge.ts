@@ -4,6 +4,7 @@
  */
 import { vi } from 'vitest';
 import { surveySite } from '../../../activities/plan/actions/workloads/survey.js';
+import { listDeclarations } from '../../../api/plan/application/inventory.js';
 import { findDestination, findOtherSite } from '../../../api/plan/application/moves.js';
 import { APPLICATION_TYPE } from '../../../api/plan/application/names.js';
 import { buildMoveDefinitions, buildSurveyScope } from '../../../api/plan/application/plans.js';
@@ -83,7 +84,12 @@ export class MemoryBridge {
   async survey(waiting?: DRPlanExecution): Promise<void> {
     const [{ application }, startedAt] = [this, passTime(1000)];
     const read = (site: Site): Promise<SiteReading> =>
-      surveySite(this.#sites[site], buildSurveyScope(application.spec), new AbortController().signal).then(
+      surveySite(
+        this.#sites[site],
+        buildSurveyScope(application.spec),
+        new AbortController().signal,
+        listDeclarations(application.status?.gaps, site),
+      ).then(
         (survey) => ({ site, server: site, survey }),
         (error: unknown) => {
           if (!(error instanceof KubeError)) throw error;

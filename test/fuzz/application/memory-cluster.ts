@@ -26,10 +26,14 @@ export function createMemoryCluster(name: string, intercept: (isWrite: boolean) 
   );
   const created = new Map<string | undefined, string>();
 
-  function present(object: KubeObject, subresource?: string): KubeObject {
+  /** Flux has handled a request by the next read. */
+  function present(object: KubeObject, subresource?: string, isRead = false): KubeObject {
     const { uid } = object.metadata;
     if (!created.has(uid)) created.set(uid, new Date().toISOString().replace(/\.\d+/, ''));
     const metadata = { ...object.metadata, generation: 1, creationTimestamp: created.get(uid) };
+    const lastHandledReconcileAt = metadata.annotations?.['reconcile.fluxcd.io/requestedAt'];
+    if (object.kind === 'Kustomization' && isRead)
+      return { ...object, metadata, status: { lastHandledReconcileAt } };
     if (!isWorkload(object)) return { ...object, metadata };
     const { replicas } = object.spec;
     if (subresource === 'scale')
@@ -53,7 +57,7 @@ export function createMemoryCluster(name: string, intercept: (isWrite: boolean) 
     replace: (object, options) => store.replace(object, options),
     async get(key, options) {
       const object = await store.get(key);
-      return (object && present(object, options?.subresource)) as never;
+      return (object && present(object, options?.subresource, true)) as never;
     },
     async list(type, options) {
       const page = KINDS.includes(type.kind) ? await store.list(type) : { metadata: {}, items: [] };

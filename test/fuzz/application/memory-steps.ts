@@ -30,7 +30,12 @@ export class WorkloadsStep {
   #written: [ObjectKey, Live | undefined][] = [];
 
   constructor(env: ActionTestEnvironment, action: Action, kube: KubeClient, planKube: KubeClient) {
-    this.#base = createActionDriver(env, workloadsHandler, action, { kube, name: action.name }).attempt({
+    const params = { from: kube.server, to: kube.server };
+    this.#base = createActionDriver(env, workloadsHandler, action, {
+      kube,
+      params,
+      name: action.name,
+    }).attempt({
       planKube,
       signal: new AbortController().signal,
     });

@@ -58,7 +58,8 @@ class Player {
 
   #siteOf = (role: Role): Site => (role === 'active' ? this.oracle.active : otherThan(this.oracle.active));
 
-  async begin({ hasData }: History): Promise<void> {
+  async begin({ hasData, isContested }: History): Promise<void> {
+    if (isContested === true) await this.#sites.installFlux();
     for (const [name, kind] of Object.entries(FIRST)) this.#sites.commit(name, kind, false);
     await this.#sites.reconcile();
     for (const name of Object.keys(FIRST)) await this.#sites.scale('site-a', name, name === 'web' ? 3 : 1);
@@ -178,6 +179,7 @@ class Player {
       await this.#drover.listRuns();
       this.#stoppedAt = this.#sites.serial;
     }
+    await this.#sites.reconcile();
     this.oracle.checkOldSite(await this.#sites.view(), this.#stoppedAt);
     return isOwed;
   }
@@ -208,6 +210,8 @@ class Player {
     if (listStages(run, (one) => isDone(one) && one.carriedOver === undefined).includes('stop'))
       this.#stoppedAt = this.#sites.serial;
     else if (outcome.effects.length > 0 && !outcome.done.includes('stop')) this.#stoppedAt = Infinity;
+    // A syncer must not undo what the run has done.
+    await this.#sites.reconcile();
     this.oracle.noteRun(outcome, before, await this.#sites.view());
     await this.#catchUp();
     await this.#survey();
@@ -261,6 +265,7 @@ class Player {
       await this.#reach(otherThan(site), 'Emergency');
     }
     await this.#bringBack(SITES);
+    await this.#sites.leaveCountsToDrover();
     await this.#reach(end, 'Planned');
     const ready = await this.#survey();
     if (this.oracle.listCertain().length === 0 || ready === 'ChecksPassed') return;

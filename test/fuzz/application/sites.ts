@@ -7,6 +7,17 @@ import { SITES, type Kind, type Site } from './events.js';
 const PAUSE = 'autoscaling.keda.sh/paused';
 const TEAM = { kind: 'merge', fieldManager: 'team' } as const;
 
+const FLUX = {
+  apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
+  kind: 'Kustomization',
+  namespace: 'flux-system',
+  name: 'shop',
+};
+const FLUX_LABELS = {
+  'kustomize.toolkit.fluxcd.io/name': FLUX.name,
+  'kustomize.toolkit.fluxcd.io/namespace': FLUX.namespace,
+};
+
 interface Item {
   name: string;
   kind: Kind;
@@ -18,7 +29,7 @@ export interface SiteView {
   answers: boolean;
   /** It has both namespaces. */
   isWhole: boolean;
-  /** It has exactly what Git has. */
+  /** It has exactly what Git has, and Git leaves the counts to Drover. */
   isSynced: boolean;
   /** Replicas, or 1 for an active CronJob or ScaledObject. It is -1 if a paused ScaledObject has left replicas. */
   counts: Record<string, number>;
@@ -36,7 +47,7 @@ const keyOf = ({ apiVersion = '', kind = '', metadata: { namespace, name } }: Ku
   name,
 });
 
-/** The workload, and then its autoscaler. Git leaves the counts to Drover. */
+/** The workload without a count, and then its autoscaler. */
 function renderItem({ name, kind, namespace }: Item, tag: number): KubeObject[] {
   const metadata = { namespace, name };
   const containers = [{ name: 'main', image: `${name}:${tag}` }];
@@ -71,6 +82,8 @@ export class Sites {
   /** The count to which KEDA scales. */
   demand = 1;
   serial = 0;
+  /** With Flux, Git has the count of `web`: 3 for site-a and 0 for site-b. */
+  #flux: 'contests' | 'ignores' | undefined;
   readonly #kube: Record<Site, KubeClient>;
   readonly #namespaces: readonly string[];
   readonly #lost: ReadonlySet<Site>;
@@ -89,10 +102,39 @@ export class Sites {
     this.git.set(name, { name, kind, startsItself, namespace: this.#namespaces[this.git.size % 2] });
   }
 
+  async installFlux(): Promise<void> {
+    const { namespace, name, ...type } = FLUX;
+    this.#flux = 'contests';
+    for (const site of SITES)
+      await this.#kube[site].create({ ...type, metadata: { namespace, name }, spec: {} });
+  }
+
+  /** What the team does about the gap and the alert. */
+  async leaveCountsToDrover(): Promise<void> {
+    if (this.#flux === undefined) return;
+    this.#flux = 'ignores';
+    const spec = { suspend: false, ignore: [{ paths: ['/spec/replicas'] }] };
+    for (const site of SITES) await this.#kube[site].patch(FLUX, { spec }, TEAM);
+  }
+
+  async #apply(site: Site, item: Item): Promise<void> {
+    const kube = this.#kube[site];
+    for (const object of renderItem(item, this.tag) as Live[]) {
+      if (this.#flux !== undefined) object.metadata = { ...object.metadata, labels: FLUX_LABELS };
+      if (this.#flux !== undefined && item.name === 'web') {
+        const live = this.#flux === 'ignores' ? await kube.get<Live>(keyOf(object)) : undefined;
+        object.spec.replicas = live?.spec.replicas ?? (site === 'site-a' ? 3 : 0);
+      }
+      const fieldManager = this.#flux === undefined ? 'syncer' : 'kustomize-controller';
+      await kube.patch(keyOf(object), object, { kind: 'apply', fieldManager, force: true });
+    }
+  }
+
   /** Lets each syncer and each KEDA act once. */
   async reconcile(): Promise<void> {
     for (const site of SITES.filter((one) => !this.#lost.has(one))) {
-      if (!this.stalled.has(site)) await this.#sync(site);
+      const flux = this.#flux && (await this.#kube[site].get<Live>(FLUX));
+      if (!this.stalled.has(site) && flux?.spec.suspend !== true) await this.#sync(site);
       for (const item of this.#state[site].items.values()) {
         if (item.kind !== 'Keda') continue;
         const [workload, scaler] = await this.#read(site, item);
@@ -116,11 +158,11 @@ export class Sites {
     }
     for (const item of this.git.values()) {
       const before = items.get(item.name);
-      if (before?.tag === this.tag) continue;
-      for (const object of renderItem(item, this.tag))
-        await kube.patch(keyOf(object), object, { kind: 'apply', fieldManager: 'syncer', force: true });
+      const isContested = this.#flux === 'contests' && item.name === 'web';
+      if (before?.tag === this.tag && !isContested) continue;
+      await this.#apply(site, item);
       items.set(item.name, { ...item, tag: this.tag, serial: before?.serial ?? (this.serial += 1) });
-      if (before === undefined && !item.startsItself) await this.scale(site, item.name, 0);
+      if (before === undefined && !item.startsItself && !isContested) await this.scale(site, item.name, 0);
     }
   }
 
@@ -134,7 +176,7 @@ export class Sites {
     await kube.patch(workload, { spec }, TEAM);
   }
 
-  /** The syncer is deleted with the first namespace, or it would hide the loss. */
+  /** The syncer stalls, or it would hide the loss. */
   async wipe(site: Site, positions: readonly number[]): Promise<void> {
     const [kube, { namespaces, items }] = [this.#kube[site], this.#state[site]];
     this.stalled.add(site);
@@ -172,6 +214,7 @@ export class Sites {
           isWhole,
           isSynced:
             isWhole &&
+            this.#flux !== 'contests' &&
             all.length === this.git.size &&
             all.every(({ name, tag }) => tag === this.tag && this.git.has(name)),
           counts: Object.fromEntries(await Promise.all(counts)),

@@ -113,6 +113,18 @@ export const planStop = (site: Site): Change[] =>
     ['scheduler', 'scaler', 'workload', 'statefulSet'],
   );
 
+/** The opposite of one of Stop's changes. It keeps a higher count. */
+export function planResume({ object, group, task }: Change, replicas: number): Change[] {
+  const current = task.selected?.replicas;
+  const change =
+    current !== undefined
+      ? scaleTo({ object, replicas: current }, Math.max(current, replicas))
+      : isOfType(object, CRON_JOB)
+        ? suspend(object, false)
+        : annotate(object, group, { [KEDA_PAUSE]: null, [KEDA_PAUSE_AT]: null });
+  return change.isNeeded ? [change] : [];
+}
+
 export interface StartPlan {
   changes: Change[];
   /** What the inventory runs, and the site does not have. */
@@ -288,7 +300,7 @@ export function planStart(
     ...site.scaledJobs.flatMap((one) => resumeAutoscaler(one, 'scheduler', context)),
     ...site.cronJobs.flatMap((cronJob) => resumeCronJob(cronJob, context)),
   ];
-  const strays = planStrays(changes, context);
+  const strays = scope.switch === undefined ? planStrays(changes, context) : [];
   return {
     ...plan,
     changes: sortByGroup([...changes, ...strays], ['statefulSet', 'workload', 'scaler', 'scheduler']),

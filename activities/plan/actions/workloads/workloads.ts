@@ -32,6 +32,7 @@ import {
   loadRecord,
   readApplication,
 } from './record.js';
+import { restoreRecreated } from './recreated.js';
 import { openSession } from './session.js';
 import type { Session } from './session.js';
 import { formatName } from './site.js';
@@ -142,7 +143,7 @@ async function perform(session: Session): Promise<AttemptResult> {
   if ('kind' in admitted) return admitted;
   const { result, changes } = await moveWorkloads(plan, session);
   if (result.kind !== 'succeeded' || changes.length > MAX_OBJECTS) return result;
-  const resourceRefs = start
+  const resourceRefs = plan.start
     ? changes.map(({ object }) => keyOf(object))
     : await listStopped(changes, session.attempt);
   return { ...result, outputs: { ...result.outputs, resourceRefs } };
@@ -161,17 +162,18 @@ async function undo(attempt: Attempt): Promise<AttemptResult> {
   }
   const documents = recorded.state?.documents ?? [];
   const options = { bounds: { finalizerWaitMs: FINALIZER_WAIT_MS }, forwardTasks: () => Promise.resolve([]) };
-  if (action.workloads?.operation === 'Stop')
-    return withSyncersAsked(await undoObjectTasks(attempt, options), attempt);
+  const restore = async (own: Attempt): Promise<AttemptResult> =>
+    withSyncersAsked(
+      await restoreRecreated(await undoObjectTasks(own, options), documents, attempt),
+      attempt,
+    );
+  if (action.workloads?.operation === 'Stop') return restore(attempt);
   return withoutDrillClaims(
     attempt,
     () => Promise.resolve(documents),
     async () => {
       // The wait below replaces the usual one, which knows neither Jobs nor blocked StatefulSets.
-      const result = await withSyncersAsked(
-        await undoObjectTasks({ ...attempt, task: { ...task, workloadWaitMs: undefined } }, options),
-        attempt,
-      );
+      const result = await restore({ ...attempt, task: { ...task, workloadWaitMs: undefined } });
       if (result.kind !== 'succeeded' && result.kind !== 'skipped') return result;
       return task.forward?.ranIn === undefined
         ? ((await awaitUndoneStart(documents, attempt)) ?? result)
