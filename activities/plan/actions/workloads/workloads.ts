@@ -28,9 +28,11 @@ import {
   buildFactsDocument,
   buildMissingDocuments,
   findRecordedFacts,
+  listStopped,
   loadRecord,
   readApplication,
 } from './record.js';
+import { restoreRecreated } from './recreated.js';
 import { openSession } from './session.js';
 import type { Session } from './session.js';
 import { formatName } from './site.js';
@@ -102,7 +104,7 @@ async function run(attempt: Attempt): Promise<AttemptResult> {
   const record = await loadRecord(attempt);
   if (!record.ok) return refusalResult({ reason: record.reason, message: record.message });
   const recorded = record.state && findRecordedFacts(record.state);
-  // A user may have covered more since an earlier attempt, but its counts stay.
+  // A user may have covered more since an earlier attempt, and a release may have added or removed a workload.
   const current =
     recorded === undefined || attempt.task.resume !== undefined ? await readApplication(attempt) : recorded;
   let hasBegun = false;
@@ -112,7 +114,7 @@ async function run(attempt: Attempt): Promise<AttemptResult> {
   };
   const session = openSession(
     { ...attempt, beforeEffect },
-    { ...current, inventory: (recorded ?? current).inventory },
+    { ...current, inventory: current.inventory ?? recorded?.inventory },
   );
   const result = await perform(session).catch((error: unknown) =>
     objectErrorToResult(error, undefined, attempt, hasBegun ? 'Unknown' : 'None'),
@@ -141,10 +143,10 @@ async function perform(session: Session): Promise<AttemptResult> {
   if ('kind' in admitted) return admitted;
   const { result, changes } = await moveWorkloads(plan, session);
   if (result.kind !== 'succeeded' || changes.length > MAX_OBJECTS) return result;
-  return {
-    ...result,
-    outputs: { ...result.outputs, resourceRefs: changes.map(({ object }) => keyOf(object)) },
-  };
+  const resourceRefs = plan.start
+    ? changes.map(({ object }) => keyOf(object))
+    : await listStopped(changes, session.attempt);
+  return { ...result, outputs: { ...result.outputs, resourceRefs } };
 }
 
 async function undo(attempt: Attempt): Promise<AttemptResult> {
@@ -160,17 +162,18 @@ async function undo(attempt: Attempt): Promise<AttemptResult> {
   }
   const documents = recorded.state?.documents ?? [];
   const options = { bounds: { finalizerWaitMs: FINALIZER_WAIT_MS }, forwardTasks: () => Promise.resolve([]) };
-  if (action.workloads?.operation === 'Stop')
-    return withSyncersAsked(await undoObjectTasks(attempt, options), attempt);
+  const restore = async (own: Attempt): Promise<AttemptResult> =>
+    withSyncersAsked(
+      await restoreRecreated(await undoObjectTasks(own, options), documents, attempt),
+      attempt,
+    );
+  if (action.workloads?.operation === 'Stop') return restore(attempt);
   return withoutDrillClaims(
     attempt,
     () => Promise.resolve(documents),
     async () => {
       // The wait below replaces the usual one, which knows neither Jobs nor blocked StatefulSets.
-      const result = await withSyncersAsked(
-        await undoObjectTasks({ ...attempt, task: { ...task, workloadWaitMs: undefined } }, options),
-        attempt,
-      );
+      const result = await restore({ ...attempt, task: { ...task, workloadWaitMs: undefined } });
       if (result.kind !== 'succeeded' && result.kind !== 'skipped') return result;
       return task.forward?.ranIn === undefined
         ? ((await awaitUndoneStart(documents, attempt)) ?? result)
