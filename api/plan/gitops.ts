@@ -63,15 +63,6 @@ export function parseSyncerEntry(entry: string): ObjectType & { namespace: strin
   return { ...SYNCER_TYPES[kind as SyncerKind], namespace, name };
 }
 
-export const splitPointer = (pointer: string): string[] =>
-  pointer
-    .split('/')
-    .slice(1)
-    .map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));
-
-export const joinPointer = (path: readonly string[]): string =>
-  path.map((name) => `/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
-
 /** The lines for Git of some gaps, each block once, for a terminal. Both sites usually have the same. */
 export function formatGitLines(
   gaps: readonly { lines?: string | undefined; site?: string | undefined }[],

@@ -2,7 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getOwn, isObject, parseJson } from '../../../api/core/json.js';
 import { listManifestFields, type FieldPath } from '../../../api/plan/effects/fields.js';
-import { joinPointer, type GitOps } from '../../../api/plan/gitops.js';
+import { joinPointer } from '../../../api/core/documents/json-pointer.js';
+import type { GitOps } from '../../../api/plan/gitops.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { ObjectTask } from '../objects/object-task.js';
 import { isIgnored, listSyncOptions } from './ignore-rules.js';

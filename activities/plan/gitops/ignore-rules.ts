@@ -4,7 +4,7 @@ import { runWithCelTimeout } from '../../../api/core/expressions/cel.js';
 import { evaluateSelector } from '../../../api/core/label-selector.js';
 import { isWithinField, type FieldPath } from '../../../api/plan/effects/fields.js';
 import { groupOf } from '../../../api/plan/effects/targets.js';
-import { splitPointer } from '../../../api/plan/gitops.js';
+import { splitPointer } from '../../../api/core/documents/json-pointer.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { readPath, type VisibleSyncer } from './syncers.js';
 

@@ -1,7 +1,7 @@
 /** Words a contest for the user, with the lines that make its syncer leave the fields to Drover (S19.3). Pure. */
 import { formatTruncatedList } from '../../../api/core/text.js';
 import { groupOf } from '../../../api/plan/effects/targets.js';
-import { joinPointer } from '../../../api/plan/gitops.js';
+import { joinPointer } from '../../../api/core/documents/json-pointer.js';
 import { formatField, toIndexedPath, type Contest, type Field } from './contests.js';
 import { listSyncOptions, RESPECT_OPTION } from './ignore-rules.js';
 import { isVisible } from './syncers.js';

@@ -1,6 +1,6 @@
 /** The fallback of an application's Emergency run: it suspends the syncers that would undo it, and nothing resumes them (S19.6). */
 import { parseJson } from '../../../api/core/json.js';
-import { joinPointer, splitPointer } from '../../../api/plan/gitops.js';
+import { joinPointer, splitPointer } from '../../../api/core/documents/json-pointer.js';
 import { keyOf } from '../../../kube/client.js';
 import { isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';

@@ -4,7 +4,7 @@ import { getOwn } from '../../../api/core/json.js';
 import { groupOf } from '../../../api/plan/effects/targets.js';
 import { parseSyncerEntry, SYNCER_TYPES, type GitOps } from '../../../api/plan/gitops.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { ignoring, isForbidden, isKindNotFound, isNotFound } from '../../../kube/error.js';
+import { ignoring, isForbidden, isKindNotFound, isNotFound, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { getObjectIfServed } from '../objects/objects.js';
 
@@ -45,6 +45,10 @@ const DEPENDENCY_WAIT_MS = 5 * 60_000;
 export const readPath = (object: unknown, ...path: readonly string[]): unknown => path.reduce(getOwn, object);
 
 export const isVisible = (syncer: Syncer): syncer is VisibleSyncer => syncer.object !== undefined;
+
+/** A kind whose conversion webhook is down must not hold up a failover. */
+export const isUnreadable = (error: unknown): boolean =>
+  isForbidden(error) || (error instanceof KubeError && error.code === 500);
 
 type Reference = Pick<ObjectKey, 'kind' | 'name' | 'namespace'>;
 
@@ -95,7 +99,7 @@ export function createSyncerFinder(
   const named = syncers.map(parseSyncerEntry);
   const found = new Map<string, Promise<Syncer>>();
   const get = (reference: Reference): Promise<KubeObject | undefined> =>
-    getObjectIfServed(kube, parseSyncerEntry(formatId(reference)), signal).catch(ignoring(isForbidden));
+    getObjectIfServed(kube, parseSyncerEntry(formatId(reference)), signal).catch(ignoring(isUnreadable));
 
   /** Argo CD leaves its own namespace out of the tracking ID. */
   async function findApplication({ kind, name }: Reference): Promise<KubeObject | undefined> {
@@ -106,7 +110,7 @@ export function createSyncerFinder(
     }
     const list = await kube
       .list(SYNCER_TYPES.Application, { fieldSelector: `metadata.name=${name}`, signal })
-      .catch(ignoring(isForbidden, isKindNotFound, isNotFound));
+      .catch(ignoring(isUnreadable, isKindNotFound, isNotFound));
     const [only, other] = list?.items ?? [];
     return only && other === undefined ? { ...only, ...SYNCER_TYPES.Application } : undefined;
   }

@@ -7,6 +7,7 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import type { EmergencyVerdict } from '../../../workflows/plan/contract/preflight.js';
 import type { PreflightFinding } from '../../core/finding.js';
+import { findMoveAction } from '../gitops/move-steps.js';
 import type { ActionPreflight, CheckedStep } from './checked-step.js';
 import { countVerdicts } from './report.js';
 import { isTaken, listPlannedSteps } from '../../../api/plan/forecast/planned-steps.js';
@@ -33,13 +34,16 @@ function listUrgentSteps(actions: readonly ActionPreflight[], emergency: Snapsho
 
 function listFailures(steps: readonly CheckedStep[], emergency: Snapshot): Failure[] {
   const failures: Failure[] = [];
+  // A move suspends the syncers that contest its steps.
+  const isMove = findMoveAction(emergency) !== undefined;
   for (const checked of steps) {
     const { at, body } = checked.step;
     const siblings = failures.filter(
       ({ step }) => step.at.stage === at.stage && step.at.workflow === at.workflow,
     );
     const fate = predictWithoutOutputs(body, new Set(siblings.map(({ result }) => result.action)), emergency);
-    const found = fate.kind === 'skipped' ? undefined : findFailure(checked.result);
+    const findings = checked.result.findings.filter(({ reason }) => !isMove || reason !== 'Contested');
+    const found = fate.kind === 'skipped' ? undefined : findFailure({ ...checked.result, findings });
     if (found !== undefined) failures.push({ ...checked, cause: `${found.reason}: ${found.message}` });
     else if (fate.kind === 'fails')
       failures.push({ ...checked, cause: `UndefinedOutput: it needs an output of action "${fate.source}"` });

@@ -1,6 +1,7 @@
 /** Enough of JSON patch (RFC 6902) and JSON merge patch (RFC 7386) to predict the effect of an override. */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../json.js';
+import { splitPointer } from './json-pointer.js';
 
 /** Applies a JSON merge patch: null removes a key, and lists are replaced entirely. */
 export function mergePatch(target: unknown, patch: unknown): unknown {
@@ -51,7 +52,7 @@ function applyOperation(holder: Holder, operation: Record<string, unknown>, path
   const { op, value } = operation;
   switch (op) {
     case 'test':
-      if (walk(holder, splitPointer(path).slice(0, -1)) === undefined) return 'missing';
+      if (walk(holder, toKeys(path).slice(0, -1)) === undefined) return 'missing';
       return isDeepStrictEqual(find(holder, path), value) ? 'done' : 'test';
     case 'add':
     case 'replace':
@@ -76,13 +77,7 @@ interface Holder {
 }
 
 /** Splits a JSON pointer into keys, starting with the holder's `root`. */
-const splitPointer = (path: string): string[] => [
-  'root',
-  ...path
-    .split('/')
-    .slice(1)
-    .map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~')),
-];
+const toKeys = (path: string): string[] => ['root', ...splitPointer(path)];
 
 function walk(from: unknown, names: readonly string[]): unknown {
   let at = from;
@@ -104,10 +99,10 @@ export function findNearestValue(document: unknown, path: string): { path: strin
   return { path: '', value: document };
 }
 
-const find = (holder: Holder, path: string): unknown => walk(holder, splitPointer(path));
+const find = (holder: Holder, path: string): unknown => walk(holder, toKeys(path));
 
 function set(holder: Holder, path: string, value: unknown, how: 'add' | 'replace'): Outcome {
-  const names = splitPointer(path);
+  const names = toKeys(path);
   const last = names.pop() ?? '';
   const parent = walk(holder, names);
   if (Array.isArray(parent)) {
@@ -123,7 +118,7 @@ function set(holder: Holder, path: string, value: unknown, how: 'add' | 'replace
 }
 
 function unset(holder: Holder, path: string): Outcome {
-  const names = splitPointer(path);
+  const names = toKeys(path);
   const last = names.pop() ?? '';
   const parent = walk(holder, names);
   if (Array.isArray(parent)) {

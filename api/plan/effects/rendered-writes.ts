@@ -5,7 +5,7 @@ import { isObject } from '../../core/json.js';
 import { blockOf, changesNothing, operationOf } from '../actions/action-defaults.js';
 import { writtenUrlOf } from '../actions/http-service.js';
 import { findDescriptor } from '../actions/table.js';
-import { splitPointer } from '../gitops.js';
+import { splitPointer } from '../../core/documents/json-pointer.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import { renderDocuments, renderString, tryRender, type RenderScope } from '../template/render.js';
 import type { Action } from '../types.js';

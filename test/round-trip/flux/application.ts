@@ -129,7 +129,7 @@ export async function deployApplication(sites: Sites, flux: Flux, setup: Setup) 
       }),
     async run(to: SiteName, more = {}) {
       const ended = await end(to, more);
-      expect(ended.status.phase, JSON.stringify(ended.status)).toBe('Succeeded');
+      expect(ended.status.phase, ended.status.message).toBe('Succeeded');
       return ended;
     },
     /** The state must also survive a further reconciliation. */

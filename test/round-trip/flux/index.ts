@@ -43,7 +43,10 @@ async function installCrds(kube: KubeClient, crds: KubeObject[]): Promise<() => 
   for (const crd of crds) await kube.create(crd);
   for (const crd of crds)
     await poll(async () => condition(await kube.get(keyOf(crd)), 'Established')?.status === 'True');
-  return () => Promise.all(crds.map((crd) => kube.delete(keyOf(crd))));
+  return async () => {
+    for (const crd of crds) await kube.delete(keyOf(crd));
+    for (const crd of crds) await poll(async () => (await kube.get(keyOf(crd))) === undefined);
+  };
 }
 
 /** @returns a function that removes them */

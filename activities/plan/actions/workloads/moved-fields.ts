@@ -1,11 +1,12 @@
 /** The fields of a site that a move changes, and that Git must therefore leave alone (S19.2). */
 import type { FieldPath } from '../../../../api/plan/effects/fields.js';
-import { DATABASE_TYPE, splitPointer, type Switch } from '../../../../api/plan/gitops.js';
-import { ENTRY_POINT_TYPES } from '../../../../api/plan/workloads.js';
+import { splitPointer } from '../../../../api/core/documents/json-pointer.js';
+import { DATABASE_TYPE, type Switch } from '../../../../api/plan/gitops.js';
+import { ENTRY_POINT_TYPES, type ObjectType } from '../../../../api/plan/workloads.js';
 import { ignoring, isForbidden } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { readField, type Field } from '../../gitops/contests.js';
-import { hasSyncer } from '../../gitops/syncers.js';
+import { hasSyncer, isUnreadable } from '../../gitops/syncers.js';
 import { getObjectIfServed } from '../../objects/objects.js';
 import { listInNamespaces, type SiteReader } from './read-site.js';
 import { isNamedIn, isSameName, KEDA_PAUSE, KEDA_PAUSE_AT } from './site.js';
@@ -43,17 +44,18 @@ export const isStandbySwitch = (object: KubeObject, { switch: known }: SurveySco
 
 /** A person changes these at an Approval, so no step shows them. */
 async function readRoleFields(scope: SurveyScope, reader: SiteReader): Promise<Field[]> {
+  const list = async (types: readonly ObjectType[]): Promise<KubeObject[]> => {
+    const lists = types.map((type) =>
+      listInNamespaces([type], scope.namespaces, reader).catch(ignoring(isUnreadable)),
+    );
+    return (await Promise.all(lists)).flatMap((found) => found?.objects ?? []);
+  };
   const [databases, entryPoints] = await Promise.all([
-    listInNamespaces(scope.covered.length === 0 ? [] : [DATABASE_TYPE], scope.namespaces, reader),
-    listInNamespaces(scope.hasTraffic === false ? [] : ENTRY_POINT_TYPES, scope.namespaces, reader),
+    list(scope.covered.length === 0 ? [] : [DATABASE_TYPE]),
+    list(scope.hasTraffic === false ? [] : ENTRY_POINT_TYPES),
   ]);
-  return [
-    ...combine(
-      databases.objects.filter((object) => isNamedIn(scope.covered, object)),
-      DATABASE_ROLE,
-    ),
-    ...combine(entryPoints.objects, [DNS_WEIGHT]),
-  ];
+  const covered = databases.filter((object) => isNamedIn(scope.covered, object));
+  return [...combine(covered, DATABASE_ROLE), ...combine(entryPoints, [DNS_WEIGHT])];
 }
 
 /** With a switch, Git is meant to declare the fields of the workloads, but not the switch. */

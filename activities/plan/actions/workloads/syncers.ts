@@ -1,5 +1,5 @@
 /** What Stop and Start do about GitOps: they write the switch, ask the syncers to reconcile, and may suspend them (S19.5 to S19.7). */
-import { splitPointer } from '../../../../api/plan/gitops.js';
+import { splitPointer } from '../../../../api/core/documents/json-pointer.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { findContests, nestValue, readField } from '../../gitops/contests.js';
 import type { Contest, ContestOptions, Field } from '../../gitops/contests.js';
