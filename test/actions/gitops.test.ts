@@ -4,7 +4,7 @@ import { workloadsHandler } from '../../activities/plan/actions/workloads/worklo
 import { SYNCER_TYPES } from '../../api/plan/gitops.js';
 import { keyOf } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
-import { installOpenCrds } from '../round-trip/flux/index.js';
+import { installOpenCrds, type Live } from '../round-trip/flux/index.js';
 import { scale, workload } from '../round-trip/support.js';
 import { createActionDriver, openActionTestEnvironment } from '../support/attempts.js';
 import { captureAndRun } from '../support/resource-actions.js';
@@ -95,7 +95,7 @@ describe.concurrent('with Argo CD', () => {
       'argocd.argoproj.io/tracking-id': `${metadata.name}:apps/Deployment:${namespace}/web`,
     };
     await apply(web, 'argocd-controller', { annotations });
-    const read = (object: KubeObject) => stack.kube.get(keyOf(object));
+    const read = (object: KubeObject) => stack.kube.get<Live>(keyOf(object));
     const stop = async (runMode: string, gitOps?: object) => {
       const action = {
         type: 'Workloads',

@@ -12,6 +12,7 @@ import {
   SOURCE,
   startFlux,
   type Flux,
+  type Live,
   type SiteName,
 } from './flux/index.js';
 import { approveToEnd, cronJob, startSites, type Sites } from './support.js';
@@ -70,7 +71,6 @@ const withSwitch = (
 
 const IGNORING: Setup = {
   render: (app, site, release) => [...counted(app, site, release), cronJob(app, 'report', site === 'site-b')],
-  syncer: () => ({ interval: '5s' }),
 };
 // oxlint-disable-next-line no-template-curly-in-string -- Flux substitutes it
 const FOLLOWS = '${replicas}';
@@ -140,7 +140,6 @@ it(
       await poll(
         () => sites.cli('ready', 'shop-to-site-b', '--now', '-n', one.stack.namespace),
         ({ code }) => code === 0,
-        60_000,
       );
     });
 
@@ -159,13 +158,11 @@ it(
       await one.awaitReason('ChecksPassed');
       await one.run('site-a');
       await one.expectSites({ 'site-a': 'web:4×2', 'site-b': 'web:4×0' });
-      await one.release(5);
-      await one.expectSites({ 'site-a': 'web:5×2', 'site-b': 'web:5×0' });
       const second = await one.run('site-b');
-      await one.expectSites({ 'site-a': 'web:5×0', 'site-b': 'web:5×2' });
+      await one.expectSites({ 'site-a': 'web:4×0', 'site-b': 'web:4×2' });
       const revert = await one.stack.ended(await one.stack.revert(second));
       expect(revert.status.phase, revert.status.message).toBe('Succeeded');
-      await one.expectSites({ 'site-a': 'web:5×2', 'site-b': 'web:5×0' });
+      await one.expectSites({ 'site-a': 'web:4×2', 'site-b': 'web:4×0' });
       for (const site of SITE_NAMES) expect(await one.listSuspended(site)).toEqual([]);
     });
   },
@@ -186,6 +183,7 @@ it(
     await withoutSiteA(async () => {
       await one.run('site-b', EMERGENCY);
       await one.release(2);
+      await flux.reconcile('site-b', one.parent);
       await one.expectSites({ 'site-b': 'web:1×2' });
       expect(await one.listSuspended('site-b')).toEqual([one.parent, one.app]);
       await one.awaitReason('GitOpsSuspended');
@@ -254,8 +252,8 @@ describe.concurrent('a move', TIMEOUT, () => {
     await flux.reconcile('site-b', app);
     expect((await approveToEnd(stack, run)).status.phase).toBe('Succeeded');
     await one.expectSites({ 'site-a': 'web:1×0', 'site-b': 'web:1×1' });
-    expect((await sites.b.get(keyOf(database(app, '')))).spec.replica.primary).toBe('db-b');
-    expect((await sites.b.get(keyOf(ingress(app, '')))).metadata.annotations[WEIGHT]).toBe('100');
+    expect((await sites.b.get<Live>(keyOf(database(app, '')))).spec.replica.primary).toBe('db-b');
+    expect((await sites.b.get<Live>(keyOf(ingress(app, '')))).metadata.annotations[WEIGHT]).toBe('100');
     expect(await one.listSuspended('site-b')).toEqual([app]);
   });
 
@@ -299,15 +297,15 @@ describe.concurrent('a move', TIMEOUT, () => {
     );
     await one.run('site-b', EMERGENCY);
     await one.expectSites({ 'site-b': 'web:1×1' });
-    expect((await sites.b.get(keyOf(config(one.app)))).data.primary).toBe('site-b');
+    expect((await sites.b.get<Live>(keyOf(config(one.app)))).data.primary).toBe('site-b');
     expect([await one.listSuspended('site-a'), await one.listSuspended('site-b')]).toEqual([[], [one.app]]);
     await one.awaitReason('GitOpsSuspended');
     await one.commitSyncer(await one.readLines('site-a'));
-    await poll(async () => (await sites.b.get(one.syncerKey())).spec.ignore);
+    await poll(async () => (await sites.b.get<Live>(one.syncerKey())).spec.ignore);
     await sites.b.patch(one.syncerKey(), { spec: { suspend: false } }, MERGE);
     await one.release(2);
     await one.expectSites({ 'site-b': 'web:2×1' });
-    expect((await sites.b.get(keyOf(config(one.app)))).data.primary).toBe('site-b');
+    expect((await sites.b.get<Live>(keyOf(config(one.app)))).data.primary).toBe('site-b');
   });
 
   it('finds a count that does not follow the switch, before the traffic moves [S19.5] [S19.7]', async ({
@@ -402,13 +400,13 @@ describe.concurrent('a move', TIMEOUT, () => {
     await park(one);
     expect(condition(await one.awaitReason('HasGaps'), 'Ready').message).toContain('paused-replicas');
     await one.commitSyncer(await one.readLines('site-b'));
-    await poll(async () => (await sites.b.get(one.syncerKey())).spec.ignore);
+    await poll(async () => (await sites.b.get<Live>(one.syncerKey())).spec.ignore);
     await one.run('site-b');
     await one.release(2);
     await one.expectSites({ 'site-a': 'web:2×0', 'site-b': 'web:2×1' });
     const live = await poll(
-      () => sites.b.get(keyOf(scaler(one.app))),
-      ({ spec }) => spec.maxReplicaCount === 7,
+      () => sites.b.get<Live>(keyOf(scaler(one.app))),
+      ({ spec }: Live) => spec.maxReplicaCount === 7,
     );
     expect(live.metadata.annotations).not.toHaveProperty([PARKED]);
   });

@@ -8,7 +8,7 @@ import { buildMoveDefinitions } from '../../../api/plan/application/plans.js';
 import type { DRApplication } from '../../../api/plan/application/schema.js';
 import { condition, openStack, poll, unique } from '../../support/stack.js';
 import { approveToEnd, workload, type Sites } from '../support.js';
-import { FLUX_NAMESPACE, kustomization, SITE_NAMES, type Flux, type SiteName } from './index.js';
+import { FLUX_NAMESPACE, kustomization, SITE_NAMES, type Flux, type Live, type SiteName } from './index.js';
 import { KUSTOMIZATION } from './stand-in.js';
 
 export const MERGE = { kind: 'merge' } as const;
@@ -103,14 +103,16 @@ export async function deployApplication(sites: Sites, flux: Flux, setup: Setup) 
     approveToEnd(stack, await stack.execute(`shop-to-${to}`, more));
   /** Each Deployment as `IMAGE×REPLICAS`. */
   const readSite = async (site: SiteName) =>
-    (await flux.clients[site].list({ apiVersion: 'apps/v1', kind: 'Deployment' }, { namespace: app })).items
+    (
+      await flux.clients[site].list<Live>({ apiVersion: 'apps/v1', kind: 'Deployment' }, { namespace: app })
+    ).items
       .map(({ spec }) => `${spec.template.spec.containers[0].image}×${spec.replicas}`)
       .join(' ');
   const awaitSite = (site: SiteName, expected: string) =>
     poll(
       () => readSite(site),
       (found) => found === expected,
-      { expected: `${expected} at ${site} in ${app}`, timeoutMs: 90_000 },
+      { expected: `${expected} at ${site} in ${app}` },
     );
   return {
     stack,
@@ -125,7 +127,6 @@ export async function deployApplication(sites: Sites, flux: Flux, setup: Setup) 
     awaitReason: (reason: string) =>
       poll(read, (now) => condition(now, 'Ready')?.reason === reason, {
         expected: reason,
-        timeoutMs: 90_000,
       }),
     async run(to: SiteName, more = {}) {
       const ended = await end(to, more);
@@ -136,12 +137,14 @@ export async function deployApplication(sites: Sites, flux: Flux, setup: Setup) 
     async expectSites(expected: Partial<Record<SiteName, string>>) {
       for (const [site, state] of Object.entries(expected) as [SiteName, string][]) {
         await awaitSite(site, state);
-        for (const name of [parent, app]) await flux.reconcile(site, name);
+        await flux.reconcile(site, app);
         expect(await readSite(site), site).toBe(state);
       }
     },
     async listSuspended(site: SiteName) {
-      const found = await Promise.all([parent, app].map((name) => flux.clients[site].get(syncerKey(name))));
+      const found = await Promise.all(
+        [parent, app].map((name) => flux.clients[site].get<Live>(syncerKey(name))),
+      );
       return found.filter(({ spec }) => spec.suspend === true).map(({ metadata }) => metadata.name);
     },
     /** What `drover ready` prints for Git, as the part of each site's Kustomization. */
@@ -151,7 +154,7 @@ export async function deployApplication(sites: Sites, flux: Flux, setup: Setup) 
       const blocks = out.split('# Add to Git for ').slice(1);
       return (site) => {
         const block = blocks.find((text) => text.split('\n', 1)[0].includes(site)) ?? '\nspec: {}';
-        return parse(block.slice(block.indexOf('\n'))).spec;
+        return (parse(block.slice(block.indexOf('\n'))) as { spec: object }).spec;
       };
     },
   };

@@ -21,10 +21,26 @@ export type SiteName = (typeof SITE_NAMES)[number];
 const SOURCE_API = 'source.toolkit.fluxcd.io/v1';
 export const SOURCE = { kind: 'GitRepository', name: 'git' };
 
+/** The fields that these tests read, of any kind. */
+export type Live = KubeObject & {
+  data: Record<string, string>;
+  spec: {
+    suspend?: boolean;
+    ignore?: object[];
+    replicas?: number;
+    maxReplicaCount?: number;
+    replica: { primary: string };
+    template: { spec: { containers: { image: string }[] } };
+    syncPolicy: { automated: object };
+    ignoreApplicationDifferences?: object[];
+  };
+  status?: { lastHandledReconcileAt?: string; artifact?: { revision: string } };
+};
+
 export const kustomization = (name: string, path: string, spec: object = {}) => ({
   ...KUSTOMIZATION,
   metadata: { namespace: FLUX_NAMESPACE, name },
-  spec: { interval: '1h', path: `./${path}`, prune: true, sourceRef: SOURCE, ...spec },
+  spec: { interval: '1h', retryInterval: '10s', path: `./${path}`, prune: true, sourceRef: SOURCE, ...spec },
 });
 
 function openCrd({ apiVersion, kind }: ObjectType): KubeObject {
@@ -126,7 +142,7 @@ export async function startFlux(sites: Sites) {
       const [key, id] = [{ ...SOURCE, apiVersion: SOURCE_API, namespace: FLUX_NAMESPACE }, await commits];
       if (FLUX_DIR !== undefined)
         await poll(
-          async () => (await clients[site].get(key)).status?.artifact?.revision.endsWith(id) === true,
+          async () => (await clients[site].get<Live>(key)).status?.artifact?.revision.endsWith(id) === true,
         );
     },
     /** Returns once Flux has handled the request. */
@@ -137,7 +153,7 @@ export async function startFlux(sites: Sites) {
       ];
       const annotations = { 'reconcile.fluxcd.io/requestedAt': token };
       await clients[site].patch(key, { metadata: { annotations } }, { kind: 'merge' });
-      await poll(async () => (await clients[site].get(key)).status?.lastHandledReconcileAt === token);
+      await poll(async () => (await clients[site].get<Live>(key)).status?.lastHandledReconcileAt === token);
     },
     async close() {
       await Promise.all([...SITE_NAMES.map(stop), host.close()]);

@@ -13,10 +13,14 @@ export async function readFluxCrds(flux: string): Promise<KubeObject[]> {
   const crds: KubeObject[] = [];
   for (const name of CONTROLLERS) {
     const folder = join(flux, 'src', name, 'config/crd/bases');
-    for (const file of await readdir(folder)) crds.push(parse(await readFile(join(folder, file), 'utf8')));
+    for (const file of await readdir(folder))
+      crds.push(parse(await readFile(join(folder, file), 'utf8')) as KubeObject);
   }
   return crds;
 }
+
+/** As behind a Service, the address of a site's artifacts survives a restart. */
+const ports = new Map<string, number>();
 
 /** @returns a function that kills them */
 export async function startControllers(
@@ -25,7 +29,8 @@ export async function startControllers(
   home: string,
 ): Promise<() => Promise<void>> {
   await mkdir(join(home, 'artifacts'), { recursive: true });
-  const storage = `127.0.0.1:${await freePort()}`;
+  ports.set(home, ports.get(home) ?? (await freePort()));
+  const storage = `127.0.0.1:${ports.get(home)}`;
   const log = await open(join(home, 'flux.log'), 'a');
   const children = CONTROLLERS.map((name) =>
     spawn(

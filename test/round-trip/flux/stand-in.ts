@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseAllDocuments } from 'yaml';
 import { parseDuration } from '../../../api/core/duration.js';
+import { getOwn, isObject } from '../../../api/core/json.js';
 import { keyOf, type KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 
@@ -34,8 +35,8 @@ function adoptLiveValue(object: KubeObject, live: KubeObject, pointer: string): 
     .slice(1)
     .map((name) => name.replaceAll('~1', '/'));
   const last = path.pop();
-  const [wanted, found] = [object, live].map((root) => path.reduce((inner, name) => inner?.[name], root));
-  if (wanted !== undefined && last in wanted) wanted[last] = found?.[last];
+  const [wanted, found] = [object, live].map((root) => path.reduce<unknown>(getOwn, root));
+  if (isObject(wanted) && last in wanted) wanted[last] = getOwn(found, last);
 }
 
 async function apply(
@@ -46,7 +47,12 @@ async function apply(
   const { name, namespace } = metadata;
   let text = files[`${spec.path.slice(2)}/all.yaml`];
   for (const source of spec.postBuild?.substituteFrom ?? []) {
-    const { data } = await kube.get({ apiVersion: 'v1', kind: 'ConfigMap', namespace, name: source.name });
+    const { data } = await kube.get<KubeObject & { data: Record<string, string> }>({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      namespace,
+      name: source.name,
+    });
     text = text.replaceAll(/\$\{(\w+)\}/g, (_, key: string) => data[key]);
   }
   for (const object of parseAllDocuments(text).map((document) => document.toJS() as KubeObject)) {
@@ -96,7 +102,7 @@ export function startStandIn(kube: KubeClient, repository: Repository): () => Pr
   }
   const loop = (async () => {
     for (; !stopped.signal.aborted; await sleep(300)) {
-      const { items = [] } = await kube.list<Kustomization>(KUSTOMIZATION).catch(() => ({}));
+      const { items } = await kube.list<Kustomization>(KUSTOMIZATION).catch(() => ({ items: [] }));
       await Promise.allSettled(items.map(reconcile));
     }
   })();
