@@ -107,7 +107,7 @@ describe('an ignore rule [S19.2]', () => {
     [OF_ARGO, syncer('Application', { syncPolicy: AUTOMATED })],
   ])('from the printed lines closes the gap [S19.3]', async (object, before) => {
     const [{ lines }] = await survey(object, [before]);
-    expect(await survey(object, [mergePatch(before, parse(lines))])).toEqual([]);
+    expect(await survey(object, [mergePatch(before, parse(String(lines)))])).toEqual([]);
   });
 });
 

@@ -142,7 +142,7 @@ export async function deployApplication(sites: Sites, flux: Flux, setup: Setup) 
       }
     },
     async listSuspended(site: SiteName) {
-      const found = await Promise.all(
+      const found: Live[] = await Promise.all(
         [parent, app].map((name) => flux.clients[site].get<Live>(syncerKey(name))),
       );
       return found.filter(({ spec }) => spec.suspend === true).map(({ metadata }) => metadata.name);

@@ -47,7 +47,7 @@ async function apply(
   const { name, namespace } = metadata;
   let text = files[`${spec.path.slice(2)}/all.yaml`];
   for (const source of spec.postBuild?.substituteFrom ?? []) {
-    const { data } = await kube.get<KubeObject & { data: Record<string, string> }>({
+    const { data }: { data: Record<string, string> } = await kube.get({
       apiVersion: 'v1',
       kind: 'ConfigMap',
       namespace,
