@@ -8,7 +8,7 @@ export const SYNCER_TYPES = {
   Application: { apiVersion: 'argoproj.io/v1alpha1', kind: 'Application' },
   ApplicationSet: { apiVersion: 'argoproj.io/v1alpha1', kind: 'ApplicationSet' },
 } as const satisfies Record<string, ObjectType>;
-export type SyncerKind = keyof typeof SYNCER_TYPES;
+type SyncerKind = keyof typeof SYNCER_TYPES;
 
 /** CloudNativePG's database, whose role Git may declare. */
 export const DATABASE_TYPE = { apiVersion: 'postgresql.cnpg.io/v1', kind: 'Cluster' };

@@ -18,7 +18,7 @@ interface FluxRule {
   >;
 }
 
-export interface ArgoRule extends Partial<Record<'group' | 'kind' | 'name' | 'namespace', string>> {
+interface ArgoRule extends Partial<Record<'group' | 'kind' | 'name' | 'namespace', string>> {
   jsonPointers?: string[];
   jqPathExpressions?: string[];
 }
