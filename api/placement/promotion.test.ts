@@ -1,40 +1,32 @@
 import { expect, it } from 'vitest';
-import { describeAccidentalFailover, describeAccidentalPromotion } from './promotion.js';
-import type { DRPlacementControl } from './types.js';
+import { describeAccidentalMove } from './promotion.js';
 
-const control = (failoverCluster: string, ...inGit: string[]) =>
-  ({
-    metadata: {
-      managedFields: [
-        {
-          manager: 'flux',
-          fieldsV1: {
-            'f:spec': Object.fromEntries(['drPolicyRef', ...inGit].map((name) => [`f:${name}`, {}])),
-          },
-        },
-      ],
-    },
-    spec: { action: 'Failover', failoverCluster },
-  }) as unknown as DRPlacementControl;
+const owner = (manager: string, operation: string, ...fields: string[]) => ({
+  manager,
+  operation,
+  fieldsV1: { 'f:spec': Object.fromEntries(fields.map((name) => [`f:${name}`, {}])) },
+});
 
-it('refuses a sync that restores only the cluster of a failover [P29.6]', () => {
-  const before = control('east');
-  expect(describeAccidentalFailover(control('west', 'failoverCluster'), before, 'flux')).toContain(
-    'set it to east',
+it.each([
+  ['a sync without an action', owner('flux', 'Apply', 'drPolicyRef', 'failoverCluster'), true],
+  ['a sync with one', owner('flux', 'Apply', 'drPolicyRef', 'failoverCluster', 'action'), false],
+  ['a patch', owner('kubectl-patch', 'Update', 'failoverCluster'), false],
+  ['the console that has created it', owner('Mozilla', 'Update', 'drPolicyRef', 'failoverCluster'), false],
+])('judges a new cluster of a failover from %s [P29.6]', (_, writer, isRefused) => {
+  const before = { metadata: {}, spec: { action: 'Failover', failoverCluster: 'east' } };
+  const control = { metadata: { managedFields: [writer] }, spec: { ...before.spec, failoverCluster: 'west' } };
+  expect(describeAccidentalMove(control, before, writer.manager)).toEqual(
+    isRefused ? expect.stringContaining('set it to east') : undefined,
   );
-  expect(
-    describeAccidentalFailover(control('west', 'failoverCluster', 'action'), before, 'flux'),
-  ).toBeUndefined();
-  expect(describeAccidentalFailover(control('west'), before, 'kubectl-patch')).toBeUndefined();
 });
 
 it.each([
   ['kubectl-replace', 'drover', true],
   ['kubectl-replace', 'kubectl-replace', false],
   ['kubectl-patch', 'drover', false],
-])('refuses that %s drops the dryRun of %s: %s [P8.2]', (manager, owner, isRefused) => {
+])('refuses that %s drops the dryRun of %s: %s [P8.2]', (manager, starter, isRefused) => {
   const spec = { action: 'Failover', failoverCluster: 'west' };
-  const managedFields = [{ manager: owner, fieldsV1: { 'f:spec': { 'f:dryRun': {} } } }];
+  const managedFields = [owner(starter, 'Update', 'dryRun')];
   const before = { metadata: { managedFields }, spec: { ...spec, dryRun: true } };
-  expect(describeAccidentalPromotion({ metadata: {}, spec }, before, manager) !== undefined).toBe(isRefused);
+  expect(describeAccidentalMove({ metadata: {}, spec }, before, manager) !== undefined).toBe(isRefused);
 });

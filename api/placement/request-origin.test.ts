@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findFreshRequestTime, isActionDeclared, listAppliedFields } from './request-origin.js';
+import { findFreshRequestTime, findMoveOrigins } from './request-origin.js';
 import type { DRPlacementControl } from './types.js';
 
 const owner = (manager: string, operation: string, more = {}) => ({
@@ -12,35 +12,35 @@ const LAST_APPLIED = {
 };
 
 it.each([
-  ['a server-side apply', [owner('kustomize-controller', 'Apply')], ['action']],
-  ['a client-side apply', [owner('a-pipeline', 'Update', LAST_APPLIED)], ['action']],
-  ['Helm', [owner('helm', 'Update')], ['action']],
-  ['a patch', [owner('kubectl-patch', 'Update')], []],
-  ['a commit that follows the CLI', [owner('drover', 'Update'), owner('flux', 'Apply')], []],
-  ['no manager', [], []],
-])('lists the applied fields after %s [P9.6]', (_, managedFields, applied) => {
-  expect(listAppliedFields({ metadata: { managedFields } } as DRPlacementControl)).toEqual(applied);
+  ['a server-side apply', [owner('kustomize-controller', 'Apply')], 'Manifest'],
+  ['a client-side apply', [owner('a-pipeline', 'Update', LAST_APPLIED)], 'Manifest'],
+  ['Helm', [owner('helm', 'Update')], 'Manifest'],
+  ['a patch', [owner('kubectl-patch', 'Update')], undefined],
+  ['a commit that follows the CLI', [owner('drover', 'Update'), owner('flux', 'Apply')], undefined],
+  ['no manager', [], undefined],
+])('finds the origin of an action after %s [P9.6]', (_, managedFields, origin) => {
+  expect(findMoveOrigins({ metadata: { managedFields } } as DRPlacementControl).action).toBe(origin);
 });
 
 const CLUSTER = { 'f:spec': { 'f:preferredCluster': {} } };
 const BOTH = { 'f:spec': { 'f:action': {}, 'f:preferredCluster': {} } };
 
 it.each([
-  ['a server-side apply with an action', owner('flux', 'Apply', BOTH), {}, true],
-  ['a server-side apply without one', owner('flux', 'Apply', CLUSTER), { action: 'Relocate' }, false],
+  ['a server-side apply with an action', owner('flux', 'Apply', BOTH), {}, 'Manifest'],
+  ['a server-side apply without one', owner('flux', 'Apply', CLUSTER), { action: 'Relocate' }, 'Leftover'],
   [
     'a client-side apply with an action',
     owner('argocd-controller', 'Update', CLUSTER),
     { action: 'Relocate' },
-    true,
+    'Manifest',
   ],
-  ['a client-side apply without one', owner('argocd-controller', 'Update', CLUSTER), {}, false],
-])('finds whether the action is declared by %s that follows the CLI [P9.6]', (_, git, spec, isDeclared) => {
+  ['a client-side apply without one', owner('argocd-controller', 'Update', CLUSTER), {}, 'Leftover'],
+])('finds the origin of a cluster after %s that follows the CLI [P9.6]', (_, git, spec, origin) => {
   const metadata = {
     managedFields: [owner('drover', 'Update'), git],
     annotations: { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify({ spec }) },
   };
-  expect(isActionDeclared({ metadata, spec: { action: 'Relocate' } } as never)).toBe(isDeclared);
+  expect(findMoveOrigins({ metadata } as never).preferredCluster).toBe(origin);
 });
 
 it.each([

@@ -7,39 +7,46 @@ import type { DRPlacementControl } from './types.js';
 type FieldOwner = NonNullable<DRPlacementControl['metadata']['managedFields']>[number];
 
 const MOVE_FIELDS = ['action', 'failoverCluster', 'preferredCluster', 'dryRun'] as const;
+
+/**
+ * Where the value of a field comes from. A field without an entry was set directly, as by a patch or the CLI.
+ * - `Manifest`: a manifest that requests a move.
+ * - `Leftover`: a manifest without an action, which cannot mean to request one.
+ */
+export type MoveOrigins = Partial<Record<(typeof MOVE_FIELDS)[number], 'Manifest' | 'Leftover'>>;
+
 /** Clients that write a whole manifest without a server-side apply. */
-export const MANIFEST_WRITERS =
+const MANIFEST_WRITERS =
   /^(kubectl-client-side-apply|kubectl-replace|argocd-controller|helm(-controller)?|kapp)$/;
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 const owns = ({ fieldsV1 }: FieldOwner, ...path: string[]): boolean =>
   path.reduce<unknown>((fields, key) => (isObject(fields) ? fields[key] : undefined), fieldsV1) !== undefined;
 
-const appliesManifests = (owner: FieldOwner): boolean =>
+export const appliesManifests = (owner: FieldOwner): boolean =>
   owner.operation === 'Apply' ||
   MANIFEST_WRITERS.test(owner.manager ?? '') ||
   owns(owner, 'f:metadata', 'f:annotations', `f:${LAST_APPLIED}`);
 
-/** The fields of a move whose value only an apply has set. The API server records that, so it needs no webhook. */
-export const listAppliedFields = ({ metadata }: DRPlacementControl): string[] =>
-  MOVE_FIELDS.filter((field) => {
-    const owners = (metadata.managedFields ?? []).filter((owner) => owns(owner, 'f:spec', `f:${field}`));
-    return owners.length > 0 && owners.every(appliesManifests);
-  });
+export const listFieldOwners = ({ metadata }: DRPlacementControl, field: keyof MoveOrigins): FieldOwner[] =>
+  (metadata.managedFields ?? []).filter((owner) => owns(owner, 'f:spec', `f:${field}`));
 
-/** A client-side apply does not own a field whose value it has not changed, but records its manifest. */
-export function hasLastAppliedAction({ metadata }: Pick<DRPlacementControl, 'metadata'>): boolean {
+function declaresAction({ metadata }: DRPlacementControl, owner: FieldOwner): boolean {
+  if (owns(owner, 'f:spec', 'f:action')) return true;
+  // A client-side apply does not own a field whose value it has not changed, but records its manifest.
   const applied = parseJson(metadata.annotations?.[LAST_APPLIED] ?? '');
-  return isObject(applied) && isObject(applied.spec) && Boolean(applied.spec.action);
+  return owner.operation !== 'Apply' && isObject(applied) && isObject(applied.spec) && !!applied.spec.action;
 }
 
-/** Whether the manifest that names the move's cluster declares the action too, which the CLI may have set first. */
-export function isActionDeclared({ metadata, spec }: DRPlacementControl): boolean {
-  const clusterField = spec.action === 'Failover' ? 'f:failoverCluster' : 'f:preferredCluster';
-  const isInManifest = hasLastAppliedAction({ metadata });
-  return (metadata.managedFields ?? [])
-    .filter((owner) => appliesManifests(owner) && owns(owner, 'f:spec', clusterField))
-    .some((owner) => owns(owner, 'f:spec', 'f:action') || (owner.operation !== 'Apply' && isInManifest));
+/** Admission and the worker both decide from this. The API server records the owners, so it needs no webhook. */
+export function findMoveOrigins(control: DRPlacementControl): MoveOrigins {
+  const origins: MoveOrigins = {};
+  for (const field of MOVE_FIELDS) {
+    const owners = listFieldOwners(control, field);
+    if (owners.length > 0 && owners.every(appliesManifests))
+      origins[field] = owners.some((owner) => declaresAction(control, owner)) ? 'Manifest' : 'Leftover';
+  }
+  return origins;
 }
 
 /** The object's request time, unless it is too old or too far ahead to stand for a request. */

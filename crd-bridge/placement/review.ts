@@ -1,7 +1,7 @@
 /**
  * Admission of DRPlacementControls (P1.5, P1.8, P2). It fails open, because the workflow validates every spec again.
  */
-import { ANNOTATIONS, FIELD_MANAGER } from '../../api/core/group.js';
+import { ANNOTATIONS } from '../../api/core/group.js';
 import type { Refusal } from '../../api/core/refusal.js';
 import { asWarning, type Warning } from '../../api/core/warning.js';
 import { primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
@@ -29,7 +29,7 @@ import type { PlacementCaches } from './caches.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { DRPC_REQUEST_RULES } from './requests.js';
 import { getCachedPlacement, listCachedDecisions } from './cached-placement.js';
-import { describeAccidentalFailover, describeAccidentalPromotion } from '../../api/placement/promotion.js';
+import { describeAccidentalMove } from '../../api/placement/promotion.js';
 
 /** While Ramen's hub operator is running, every request is allowed unchanged. */
 export const createDrpcReview = (deps: PlacementControllerDeps): KindReview => ({
@@ -50,12 +50,7 @@ function validate({ caches }: PlacementControllerDeps, request: ReviewRequest): 
   const [refusal] = validateDrpcRequest(control, context);
   if (refusal?.kind === 'refused') return forbiddenResponse(refusal);
   const before = request.oldObject as unknown as DRPlacementControl | undefined;
-  const manager = request.fieldManager ?? '';
-  const isDrover = manager.split('/', 1)[0] === FIELD_MANAGER;
-  const accident =
-    before &&
-    (describeAccidentalPromotion(control, before, manager) ??
-      (isDrover ? undefined : describeAccidentalFailover(control, before, manager)));
+  const accident = before && describeAccidentalMove(control, before, request.fieldManager ?? '');
   if (accident !== undefined) return forbiddenResponse({ reason: 'RequestRefused', message: accident });
   return allowedResponse(
     validateDrpcSpec(control, context).flatMap((finding) =>

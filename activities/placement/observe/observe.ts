@@ -37,8 +37,7 @@ import type { UserPlacement } from '../../../api/placement/placement-rule.js';
 import { needsPeerCopies } from '../../../api/placement/recipe.js';
 import {
   findFreshRequestTime,
-  isActionDeclared,
-  listAppliedFields,
+  findMoveOrigins,
 } from '../../../api/placement/request-origin.js';
 import { parseStaleRequest } from '../../../api/placement/requests.js';
 import {
@@ -303,8 +302,7 @@ function drpcFacts(drpc: DRPlacementControl, now: number): DrpcFacts {
       protectsClaims: primary && (primary.protectedpvcs ?? []).length > 0,
       hasNoData: declaresNoData(drpc) || undefined,
       expendableClaims: listExpendableClaims(drpc),
-      appliedFields: listAppliedFields(drpc),
-      isActionDeclared: isActionDeclared(drpc) || undefined,
+      origins: findMoveOrigins(drpc),
       requestedAt: findFreshRequestTime(drpc, now),
       staleRequest: parseStaleRequest(text(PLACEMENT_ANNOTATIONS.staleRequest)),
       oldCopy: parseOldCopy(text(PLACEMENT_ANNOTATIONS.oldCopy)),

@@ -64,7 +64,7 @@ export function createPlacementDriver(
     setSpec(spec) {
       world.spec = { digest: 'd', ...spec };
       world.generation += 1;
-      if (world.facts !== undefined) delete world.facts.appliedFields;
+      if (world.facts !== undefined) delete world.facts.origins;
       driver.idle = false;
     },
     async until(what, test, maxReconciles = 400) {

@@ -16,7 +16,7 @@ import { RAMEN_ANNOTATIONS } from '../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
 import { applyDrpcUpdate, applyObservedStatus } from '../../../crd-bridge/placement/control-status.js';
 import { WorkflowLostError, type PlacementDriver } from './driver.js';
-import { failoverSpec, sendRequest, type PartialPlacementSpec, renewRequest } from './scenarios.js';
+import { failoverSpec, originsOf, sendRequest, type PartialPlacementSpec, renewRequest } from './scenarios.js';
 import { CLUSTERS, peerOf, type ModelClusterName, type PlacementWorld } from './world.js';
 
 /** Each `yield` lets the reconciler run one effect. */
@@ -155,7 +155,7 @@ export class PlacementHistory {
         plan.action === action && plan.target === cluster && !plan.dryRun && plan.sequence !== 'revert',
     );
     this.request({ ...world.spec, ...manifest });
-    world.facts = { ...world.facts, appliedFields: Object.keys(manifest) };
+    world.facts = { ...world.facts, origins: originsOf(manifest) };
     this.note('by a sync');
     this.commits.push(manifest);
     const isPlainEdit = isAtRest && driver.placement.state.settled?.action === before.action;

@@ -1,4 +1,5 @@
 /** The actions that tests interrupt before each effect, and their expected end states. */
+import type { MoveOrigins } from '../../../api/placement/request-origin.js';
 import type { PlacementStepRequest } from '../../../api/placement/requests.js';
 import type { PlacementDesired } from '../../../workflows/placement/contract.js';
 import { createPlacementDriver, type PlacementDriver } from './driver.js';
@@ -141,10 +142,15 @@ export const healthyOn = (name: ModelClusterName): ReturnType<typeof summarizePl
 export const hasAllLines = ({ clusters, nextLine }: PlacementWorld, name: ModelClusterName): boolean =>
   clusters[name].lines.length === nextLine - 1;
 
+export const originsOf = (manifest: PartialPlacementSpec): MoveOrigins =>
+  Object.fromEntries(
+    Object.keys(manifest).map((field) => [field, manifest.action === undefined ? 'Leftover' : 'Manifest']),
+  );
+
 /** A Git sync, which owns the fields that its manifest declares. */
 export function applySpec(driver: PlacementDriver, manifest: PartialPlacementSpec): void {
   driver.setSpec({ ...driver.world.spec, dryRun: undefined, ...manifest });
-  driver.world.facts = { ...driver.world.facts, appliedFields: Object.keys(manifest) };
+  driver.world.facts = { ...driver.world.facts, origins: originsOf(manifest) };
 }
 
 /** What the CLI does for a move that is held. */

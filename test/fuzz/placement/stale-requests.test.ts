@@ -231,6 +231,6 @@ describe('a commit that was withdrawn before it began [P9.6]', () => {
 it('starts the first request by a commit whose action the CLI has set before [P9.6]', async () => {
   const driver = await driverAfter(relocateSpec('west'));
   applySpec(driver, { preferredCluster: 'east' });
-  driver.world.facts = { ...driver.world.facts, isActionDeclared: true };
+  driver.world.facts = { ...driver.world.facts, origins: { preferredCluster: 'Manifest' } };
   await expectMoveTo(driver, 'east');
 });

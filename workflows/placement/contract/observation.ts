@@ -2,6 +2,7 @@
 import type { AwaitedClaims } from '../../../api/placement/awaited-claims.js';
 import type { PlacementAction, WriteToken } from '../contract.js';
 import type { WarningCode } from '../../../api/core/warning.js';
+import type { MoveOrigins } from '../../../api/placement/request-origin.js';
 import type { StaleRequest } from '../../../api/placement/requests.js';
 import type { OldCopy } from '../../../api/placement/peer-copy.js';
 
@@ -197,9 +198,7 @@ export interface DrpcFacts {
   /** An Emergency run has requested this generation. */
   isEmergency?: true;
   /** The fields of the spec's move that only an apply has set (P9.6). */
-  appliedFields?: string[];
-  /** The manifest that names the move's cluster has an `action` too, even if the CLI set it first. */
-  isActionDeclared?: true;
+  origins?: MoveOrigins;
   /** `D/requested-at`, while it is fresh. */
   requestedAt?: string;
   /** The value of `D/stale-request`. */

@@ -1,5 +1,5 @@
 /** What must be true before a step writes (P4.2). Pure. */
-import type { PlacementCheck, PlacementCheckContext, PlacementCheckResult } from './checks.js';
+import type { PlacementCheck } from './checks.js';
 import {
   clusterForRole,
   OK,
@@ -19,21 +19,11 @@ import {
   isSecondaryProven,
   describeClusterAnswer,
   vrgWorkOf,
-  describeUnprotectedClaims,
 } from '../facts.js';
-import { checkStoredClaims, isLossAccepted } from '../claims.js';
+import { checkStoredClaims } from '../claims.js';
 import { describeMissingDestinations } from '../volsync.js';
-import {
-  hasDiverged,
-  keepsUnprotectedClaims,
-  leavesWholeCopy,
-} from '../../../api/placement/recorded-copy.js';
-import {
-  assessPeerCopy,
-  describePeerCopy,
-  lacksWholeClaims,
-  withoutAge,
-} from '../../../api/placement/peer-copy.js';
+import { leavesWholeCopy } from '../../../api/placement/recorded-copy.js';
+import { checkClaimsAreSpare, checkWholeCopyIsSpare } from './old-primary.js';
 
 export const GATES = {
   identifiersKnown: {
@@ -65,20 +55,7 @@ export const GATES = {
     reads: ['old'],
     freshReads: [],
     appliesTo: ({ record }) => leavesWholeCopy(record),
-    evaluate: (context) => {
-      const { plan, state, obs } = context;
-      const old = clusterForRole(plan, 'old');
-      // A new epoch has forgotten the acceptance, but the manifest shows it.
-      const { replicationState, action } = vrgWorkOf(obs, old) ?? {};
-      const isDemoted = replicationState === 'secondary' && action === 'Failover';
-      if (isDemoted || isSkipped(context, 'F8') || isLossAccepted(state, plan.record.generation)) return OK;
-      if (hadSyncedBeforePlan(context)) return OK;
-      const unprotected = plan.record.copy?.unprotected?.join(', ');
-      const claims = unprotected === undefined ? '' : `; it also has the unprotected claims ${unprotected}`;
-      const atStake = hasDiverged(plan.record) ? 'writes that only it has' : 'the only whole copy';
-      const seen = `${old} is still primary, because its demotion would overwrite ${atStake}${claims}`;
-      return { ok: false, reason: 'SourceStillPrimary', cluster: old, seen };
-    },
+    evaluate: checkWholeCopyIsSpare,
   },
   targetStillReady: {
     description: '{old} has applied the secondary manifest and {target} is still Ready (I4)',
@@ -91,7 +68,7 @@ export const GATES = {
       // F6 has proven the restore. A claim that is new since then gets its address only after this step (P19.6).
       const without = lastVrgOf(target)?.volSync?.needsAddresses === true ? 'DataReady' : undefined;
       return isVrgReady(target, without) && isVrgPrimary(target)
-        ? checkTargetHasClaims(context)
+        ? checkClaimsAreSpare(context)
         : failedCheck(context, 'target', 'RestorePending');
     },
   },
@@ -150,39 +127,3 @@ export const GATES = {
 export type GateName = keyof typeof GATES;
 /** Looks up a check, widened to the common type. */
 export const gateOf = (name: GateName): PlacementCheck => GATES[name];
-
-/**
- * A claim that the target does not protect was not restored there, and releasing the old primary would delete the only
- * copy of its volume (P18.2). A label that is added later protects only the target's new volume, so the record counts too.
- */
-function checkTargetHasClaims(context: PlacementCheckContext): PlacementCheckResult {
-  const { plan, obs } = context;
-  const { target, copy, loss, used, generation } = plan.record;
-  const old = clusterForRole(plan, 'old');
-  if (!obs.hub.decision.retained.includes(old) || isSkipped(context, 'F9')) return OK;
-  // The way back records no loss. In the plans of release 0.4.0, which lack `used`, only a skip ends this wait.
-  const isAccepted = used !== undefined && isLossAccepted(context.state, generation);
-  if (isAccepted || (loss === 'Accepted' && lacksWholeClaims(copy))) return OK;
-  const seen =
-    copy !== undefined && keepsUnprotectedClaims(plan.record)
-      ? describePeerCopy(withoutAge(copy))
-      : describeUnprotectedClaims(obs, target);
-  return seen === undefined ? OK : { ok: false, reason: 'NoClaimsProtected', cluster: old, seen };
-}
-
-/** The plan may have begun with an old view of a source that was too busy to answer, or down. */
-function hadSyncedBeforePlan({ plan, obs }: PlacementCheckContext): boolean {
-  const { home, target, before, startedAt, copy: found } = plan.record;
-  const vrg = foundVrgOf(obs, home)?.vrg;
-  if (plan.sequence !== 'failover' || vrg?.replicationState !== 'primary') return false;
-  const copy = assessPeerCopy({
-    cluster: target,
-    intervalMs: 0,
-    report: { hasClaims: true, lastSync: vrg.lastGroupSyncTime },
-    answeredAt: Date.parse(obs.at),
-    origin: before.copyOrigin,
-  });
-  // VolSync keeps syncing after the target has restored its snapshots.
-  const syncedAt = copy.kind === 'Current' ? Date.parse(copy.lastSync ?? '') : NaN;
-  return syncedAt < Date.parse(startedAt) && (found?.kind !== 'Old' || syncedAt > Date.parse(found.lastSync));
-}

@@ -49,17 +49,16 @@ function isRepeatedByApply(
   obs: PlacementObservation,
   intent: PlacementIntent,
 ): boolean {
-  const { appliedFields = [], isActionDeclared, requestedAt } = obs.hub.drpc ?? {};
+  const { origins = {}, requestedAt } = obs.hub.drpc ?? {};
   const { settled, running, home } = state;
   const isPromotion = promotesTest(state, intent);
   // The end of a test restores an earlier move on purpose.
   if (home === undefined || (running?.sequence === 'test' && !isPromotion)) return false;
   const clusterField = intent.action === 'Failover' ? 'failoverCluster' : 'preferredCluster';
   const changedField = isPromotion ? 'dryRun' : settled?.action === intent.action ? clusterField : 'action';
-  if (!appliedFields.includes(changedField)) return false;
+  const origin = origins[changedField];
   const used = findUsedRequests({ state, obs });
-  const isDeclared = appliedFields.includes('action') || isActionDeclared === true;
-  const isRepeated = !isDeclared || used.moves.includes(keyOf(intent));
+  const isRepeated = origin === 'Leftover' || (origin === 'Manifest' && used.moves.includes(keyOf(intent)));
   return isRepeated && !isLaterRequestTime(requestedAt, used.requestedAt);
 }
 

@@ -3,7 +3,7 @@ import { declaresNoData, findRamenCondition } from '../../../../api/placement/co
 import { findCopyRisk } from '../../../../api/placement/copy-risk.js';
 import { hasMoveBegun, moveOf } from '../../../../api/placement/move.js';
 import { DRPC, PLACEMENT_ANNOTATIONS } from '../../../../api/placement/names.js';
-import { listAppliedFields } from '../../../../api/placement/request-origin.js';
+import { findMoveOrigins } from '../../../../api/placement/request-origin.js';
 import {
   findUnprotectedClaims,
   listDeployedClaims,
@@ -52,7 +52,7 @@ const RULES: readonly (Omit<AffectedObjects, 'objects'> & {
       const move = moveOf(control.spec);
       const isWaiting =
         findRamenCondition(control, 'Progressing')?.status === 'True' && !hasMoveBegun(control, move);
-      return move.action !== undefined && (isWaiting || listAppliedFields(control).length > 0);
+      return move.action !== undefined && (isWaiting || Object.keys(findMoveOrigins(control)).length > 0);
     },
   },
 ];
