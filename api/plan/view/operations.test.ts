@@ -180,4 +180,11 @@ describe('the operations of a plan', () => {
       [],
     );
   });
+
+  it("ask for no acknowledgement on an application's executed plan [O13.6]", () => {
+    const plan = samplePlan();
+    const metadata = { ...plan.metadata, labels: { 'dr.bkbcs.tencent.com/application': 'shop' } };
+    const owned = buildPlanView({ ...plan, metadata, status: { ...plan.status, phase: 'Executed' } });
+    expect(writtenBy(owned, 'run')).not.toHaveProperty('rerun');
+  });
 });

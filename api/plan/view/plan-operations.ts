@@ -168,12 +168,13 @@ export function listPlanOperations(plan: DRPlan, form: StartForm | undefined): V
 }
 
 function toOperation(
-  { metadata, spec, status }: DRPlan,
+  plan: DRPlan,
   start: Start,
   form: StartForm | undefined,
 ): ViewOperation {
+  const { metadata, spec, status } = plan;
   const { fields, isReal, inputs = [], readInputs, ...texts } = start;
-  const isRerun = isReal && needsRerun(status, fields.runMode);
+  const isRerun = isReal && needsRerun(plan, fields.runMode);
   const base = { planRef: metadata.name, operationType: 'Execute' } as const;
   const account = spec.serviceAccountName;
   const readValues = (given: ViewInputs): SpecFields => {

@@ -1,5 +1,4 @@
 /** Checks whether a plan allows an execution to start. The admission webhook and the start share these messages. */
-import { findOwningApplication } from '../../../api/plan/application/moves.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { nameCopyOf } from '../../../api/plan/runs/copy-name.js';
 import type { RunGraph } from '../../../api/plan/runs/graph.js';
@@ -31,10 +30,8 @@ export function checkPlanPhase(
   const { runMode } = execution.spec;
   // These change nothing that the plan's phase describes.
   if (runMode === 'Preview' || drillSpecOf({ plan, runMode }) !== undefined) return undefined;
-  // Where an application runs decides whether its plan may run again (O13.6).
-  if (findOwningApplication(plan) !== undefined) return undefined;
   if (
-    needsRerun(plan.status, runMode) &&
+    needsRerun(plan, runMode) &&
     execution.spec.rerun !== 'Allowed' &&
     !actsOnExecutedPlan(execution)
   ) {

@@ -36,8 +36,17 @@ export const buildContextFact = ({ context, kube }: ClusterConnection): readonly
   `${context} (${kube.server})`,
 ];
 
-/** @throws CliError if no application is selected that has the site */
 export async function selectMoves(context: CommandContext, options: GroupOptions): Promise<MoveGroup> {
+  const group = await selectApplications(context, options);
+  return { ...group, moves: await readRuns(group.cluster, group.namespace, group.moves) };
+}
+
+/**
+ * The group without its executions.
+ *
+ * @throws CliError if no application is selected that has the site
+ */
+export async function selectApplications(context: CommandContext, options: GroupOptions): Promise<MoveGroup> {
   const { from, allNamespaces = false, selector } = options;
   const cluster = await context.openCluster();
   const namespace = allNamespaces ? undefined : cluster.namespace;
@@ -59,7 +68,7 @@ export async function selectMoves(context: CommandContext, options: GroupOptions
   return {
     cluster,
     namespace,
-    moves: await readRuns(cluster, namespace, moves),
+    moves,
     formatCommand: (verb, ...flags) => context.formatCommand([verb, ...selection, ...flags].join(' ')),
   };
 }

@@ -1,6 +1,7 @@
 import { countOf } from '../../../../api/core/text.js';
 import type { Move } from '../../../../api/plan/application/next-move.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
+import { splitOutline } from '../../../../api/plan/continuation.js';
 import type { DRPlanExecutionSpec } from '../../../../api/plan/types.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
 import type { CommandContext } from '../../core/context.js';
@@ -30,12 +31,13 @@ export async function startMoves(
   const started = await sendForEach(context, wanted, async (move): Promise<Move> => {
     const { subject, spec } = move;
     const { namespace = 'default' } = subject.metadata;
-    const onWarning = (text: string): void =>
-      note(noteStyle.warn(oneLine(`warning: ${qualifiedNameOf(subject)}: ${text}`)));
-    const name = generateExecutionName(spec.planRef, 'Execute');
     // The outline of a continuation also arrives as warnings, and would fill the screen.
-    const call = { dryRun, ...(spec.continueExecutionRef === undefined && { onWarning }) };
-    await createExecution(group.cluster.kube, { namespace, name, spec }, call);
+    const onWarning = (answer: string): void => {
+      for (const text of splitOutline([answer]).warnings)
+        note(noteStyle.warn(oneLine(`warning: ${qualifiedNameOf(subject)}: ${text}`)));
+    };
+    const name = generateExecutionName(spec.planRef, 'Execute');
+    await createExecution(group.cluster.kube, { namespace, name, spec }, { dryRun, onWarning });
     return move;
   });
   note(`${dryRun ? 'would create' : 'created'} ${countOf(started.length, 'execution')}`);

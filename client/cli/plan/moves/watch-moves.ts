@@ -16,7 +16,7 @@ import { renderProgressBar, showTotals, type TotalsFrame } from '../../core/show
 import { limitWatch } from '../../core/watch-limit.js';
 import type { GroupOptions } from './group-flags.js';
 import { isCheckedFirst, isPastCheck, MAX_CHECK_WAIT_MS } from '../start-execution.js';
-import { qualifiedNameOf, selectMoves, withRuns, type MoveGroup } from './group.js';
+import { qualifiedNameOf, selectApplications, withRuns, type MoveGroup } from './group.js';
 
 const STAGES = ['moved', 'running', 'waiting', 'failed', 'cancelled', 'not started'] as const;
 type Stage = (typeof STAGES)[number];
@@ -66,7 +66,7 @@ function renderFrame(all: readonly Progress[], { formatCommand }: MoveGroup, sty
 }
 
 export const watchGroup = async (context: CommandContext, options: GroupOptions): Promise<number> =>
-  watchMoves(context, await selectMoves(context, options), 'end');
+  watchMoves(context, await selectApplications(context, options), 'end');
 
 /** @param until `check` ends once no Planned run can be refused any more, as `run` does without `--watch` */
 export async function watchMoves(

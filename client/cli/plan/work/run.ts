@@ -210,9 +210,7 @@ function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandC
     );
   }
   const modeAllowsExecuted = isFenced || (options.mode !== undefined && options.mode !== 'Install');
-  // Where an application runs decides whether its plan may run again (O13.6).
-  if (findOwningApplication(plan) !== undefined) return;
-  if (needsRerun(status, options.runMode) && options.rerun !== true && !modeAllowsExecuted) {
+  if (needsRerun(plan, options.runMode) && options.rerun !== true && !modeAllowsExecuted) {
     const last = status?.executedBy?.name ?? status?.lastExecutionRef;
     const rerunArgs = [
       'run',
