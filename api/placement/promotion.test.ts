@@ -14,7 +14,10 @@ it.each([
   ['the console that has created it', owner('Mozilla', 'Update', 'drPolicyRef', 'failoverCluster'), false],
 ])('judges a new cluster of a failover from %s [P29.6]', (_, writer, isRefused) => {
   const before = { metadata: {}, spec: { action: 'Failover', failoverCluster: 'east' } };
-  const control = { metadata: { managedFields: [writer] }, spec: { ...before.spec, failoverCluster: 'west' } };
+  const control = {
+    metadata: { managedFields: [writer] },
+    spec: { ...before.spec, failoverCluster: 'west' },
+  };
   expect(describeAccidentalMove(control, before, writer.manager)).toEqual(
     isRefused ? expect.stringContaining('set it to east') : undefined,
   );

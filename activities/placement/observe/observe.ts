@@ -35,10 +35,7 @@ import { listStoredClaims } from '../stores/stored-claims.js';
 import { workFacts } from './work-facts.js';
 import type { UserPlacement } from '../../../api/placement/placement-rule.js';
 import { needsPeerCopies } from '../../../api/placement/recipe.js';
-import {
-  findFreshRequestTime,
-  findMoveOrigins,
-} from '../../../api/placement/request-origin.js';
+import { findFreshRequestTime, findMoveOrigins } from '../../../api/placement/request-origin.js';
 import { parseStaleRequest } from '../../../api/placement/requests.js';
 import {
   findUnprotectedClaims,

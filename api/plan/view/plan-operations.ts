@@ -167,11 +167,7 @@ export function listPlanOperations(plan: DRPlan, form: StartForm | undefined): V
   ];
 }
 
-function toOperation(
-  plan: DRPlan,
-  start: Start,
-  form: StartForm | undefined,
-): ViewOperation {
+function toOperation(plan: DRPlan, start: Start, form: StartForm | undefined): ViewOperation {
   const { metadata, spec, status } = plan;
   const { fields, isReal, inputs = [], readInputs, ...texts } = start;
   const isRerun = isReal && needsRerun(plan, fields.runMode);

@@ -30,11 +30,7 @@ export function checkPlanPhase(
   const { runMode } = execution.spec;
   // These change nothing that the plan's phase describes.
   if (runMode === 'Preview' || drillSpecOf({ plan, runMode }) !== undefined) return undefined;
-  if (
-    needsRerun(plan, runMode) &&
-    execution.spec.rerun !== 'Allowed' &&
-    !actsOnExecutedPlan(execution)
-  ) {
+  if (needsRerun(plan, runMode) && execution.spec.rerun !== 'Allowed' && !actsOnExecutedPlan(execution)) {
     const { namespace } = plan.metadata;
     const inEffect = findExecutionInEffect(plan.status);
     // The plan names the copy only a moment after the deletion.

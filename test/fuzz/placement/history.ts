@@ -16,7 +16,13 @@ import { RAMEN_ANNOTATIONS } from '../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
 import { applyDrpcUpdate, applyObservedStatus } from '../../../crd-bridge/placement/control-status.js';
 import { WorkflowLostError, type PlacementDriver } from './driver.js';
-import { failoverSpec, originsOf, sendRequest, type PartialPlacementSpec, renewRequest } from './scenarios.js';
+import {
+  failoverSpec,
+  originsOf,
+  sendRequest,
+  type PartialPlacementSpec,
+  renewRequest,
+} from './scenarios.js';
 import { CLUSTERS, peerOf, type ModelClusterName, type PlacementWorld } from './world.js';
 
 /** Each `yield` lets the reconciler run one effect. */
