@@ -270,6 +270,10 @@ rules:
     resources: [drplacementcontrols]
     verbs: [patch, update, resolve, abandon]
   # end of kinds
+  # The response to "resolve" and "abandon" is an Event.
+  - apiGroups: ['']
+    resources: [events]
+    verbs: [list]
   # Tells prompts and evacuations which clusters are unavailable. It needs a ClusterRoleBinding.
   - apiGroups: [cluster.open-cluster-management.io]
     resources: [managedclusters]

@@ -11,6 +11,7 @@ import { dataPaths } from '../../local/data/paths.js';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { readState } from '../../local/data/state.js';
 import { droverIn } from '../support/drover-in.js';
+import { writeKubeconfigOf } from '../support/shipped-rbac.js';
 import { TestApplication } from './support/application.js';
 import type { PlacementTestEnv } from './support/environment.js';
 import { sharedPlacementEnv } from './support/shared-environment.js';
@@ -234,7 +235,17 @@ it(
       code: 4,
       err: expect.stringMatching(/east +unavailable[^]*data written on east since the last sync/),
     });
-    expect(await cli('resolve', 'app', '1/D2/retry', '--yes')).toMatchObject({
+    // The shipped role must suffice to see a refusal.
+    const onCall = `${env.dataDir}/on-call.kubeconfig`;
+    await writeKubeconfigOf(env.dataDir, 'on-call', onCall);
+    await env.hub.create({
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      kind: 'RoleBinding',
+      metadata: { namespace: app.namespace, name: 'on-call' },
+      subjects: [{ kind: 'User', name: 'on-call' }],
+      roleRef: { kind: 'ClusterRole', name: 'drover-placement-operator' },
+    });
+    expect(await cli('resolve', 'app', '1/D2/retry', '--yes', '--kubeconfig', onCall)).toMatchObject({
       code: 3,
       err: expect.stringContaining('plan 1 is not at step D2; no plan is running'),
     });

@@ -60,17 +60,17 @@ async function installRbac(admin: KubeClient, { placement, hubs }: UpOptions): P
 }
 
 async function writeKubeconfigs(dataDir: string): Promise<void> {
+  for (const component of ['bridge', 'worker'] as const)
+    await writeKubeconfigOf(dataDir, componentUser(component), componentKubeconfig(dataDir, component));
+}
+
+/** Lets a client sign in to the local environment as this user. */
+export async function writeKubeconfigOf(dataDir: string, user: string, file: string): Promise<void> {
   const paths = dataPaths(dataDir);
   const admin = parseKubeconfig(await readFile(paths.kubeconfig, 'utf8'));
   const authority = await CertificateAuthority.open(paths.pki, 'ca');
-  for (const component of ['bridge', 'worker'] as const) {
-    const user = componentUser(component);
-    const pair = await authority.issue({ name: `drover-${component}`, commonName: user, usage: ['client'] });
-    await writePrivateFileAtomically(
-      componentKubeconfig(dataDir, component),
-      renderKubeconfig({ ...admin, ...pair, name: 'drover', user }),
-    );
-  }
+  const pair = await authority.issue({ name: user.replace(/.*:/, ''), commonName: user, usage: ['client'] });
+  await writePrivateFileAtomically(file, renderKubeconfig({ ...admin, ...pair, name: 'drover', user }));
 }
 
 let example: Promise<TypedObject[]> | undefined;

@@ -179,6 +179,23 @@ describe.concurrent('default settings', LONG_TIMEOUT, () => {
     );
   });
 
+  test('[F7.6] without the webhook, that standby also outlives a deletion of both', async ({ expect }) => {
+    const space = await openSites(['east', 'west'], { [LABELS.admission]: 'disabled' });
+    await createTenantPair(space, 't');
+    await injectDatabaseFault(space, { mode: 'dead', cluster: 'east' });
+    await space.remove(OBCluster, 'east');
+    await space.remove(OBTenant, 'tp');
+    await space.waitForReason(OBTenant, 'tp', 'Protected');
+    await space.remove(OBCluster, 'west');
+    await space.remove(OBTenant, 'ts');
+    expect(await space.waitForReason(OBTenant, 'ts', 'Protected')).toContain('the last copy');
+    await space.waitForReason(OBCluster, 'west', 'Protected');
+    expect(await listTenantNames(space, 'west')).toEqual(['ts']);
+
+    await space.annotate(OBCluster, 'east', 'ignore-deletion', 'false');
+    await space.gone(OBCluster, 'west');
+  });
+
   test('[F7.30] a deleted tenant stays in the recycle bin, also while its name is used again', async ({
     expect,
   }) => {

@@ -19,8 +19,10 @@ export const allowsDeletion = (object: Resource): boolean =>
 /** Admission has no connection to the databases, so it relies on what the workers have reported. */
 const OUTAGE_REASONS = ['PeerUnreachable', 'ReplicasDown', 'NotBootstrapped', 'TenantNotFound'];
 
-const reportsOutage = ({ status }: ObjectOf<Kind>): boolean =>
-  status?.conditions?.some(({ reason }) => OUTAGE_REASONS.includes(reason)) === true;
+/** An object whose deletion is held reports that instead of an outage. */
+const mayBeDown = (object: ObjectOf<Kind>): boolean =>
+  isTerminating(object) ||
+  object.status?.conditions?.some(({ reason }) => OUTAGE_REASONS.includes(reason)) === true;
 
 /**
  * Returns the primary of a standby if it is down and its data is still wanted. A teardown gives up the primary first, so
@@ -38,7 +40,7 @@ async function findLostPrimary(
     const cluster = await c.get(OBCluster, primary.spec.obcluster);
     if (cluster === undefined || allowsDeletion(primary)) continue;
     if (allowsDeletion(cluster) && !isProtected(primary)) continue;
-    if (reportsOutage(primary) || reportsOutage(cluster)) return primary;
+    if (mayBeDown(primary) || mayBeDown(cluster)) return primary;
   }
   return undefined;
 }
@@ -76,7 +78,10 @@ async function describeOwnData(
   if (tenantRole !== 'STANDBY') return undefined;
   if (await isPromotionUnreported(c, tenant)) return 'a primary';
   const lost = await findLostPrimary(c, tenant, all);
-  return lost && `a standby that may be the last copy, because its primary "${lost.metadata.name}" is down`;
+  return (
+    lost &&
+    `a standby that may be the last copy, because its primary "${lost.metadata.name}" is down or being deleted`
+  );
 }
 
 const refuse = (message: string): Violation[] => [{ path: '', reason: 'Protected', message }];

@@ -86,7 +86,7 @@ export async function sendPlacementRequest(
   context.terminal.note(
     response.kind === 'taken'
       ? `accepted; to watch it: ${context.formatCommand(`placement watch ${name}`)}`
-      : `the outcome is reported in an Event: kubectl events -n ${key.namespace} --for drpc/${name}`,
+      : `it is not known whether the request was accepted; see its Event: kubectl events -n ${key.namespace} --for drpc/${name}`,
   );
   return EXIT.ok;
 }
