@@ -100,21 +100,32 @@ export function appendObject(directory: Directory, name: string, object: object,
 
 /** Adds the fields and list items that `wanted` has beyond the object. Comments stay. */
 export function extendObject(directory: Directory, object: object, wanted: object): void {
-  if (isDeepStrictEqual(object, JSON.parse(JSON.stringify(wanted)))) return;
+  const additions = listAdditions([], object, JSON.parse(JSON.stringify(wanted)));
+  if (additions.length === 0) return;
   const { file, part } = findOwnPart(directory, object);
   const document = parseDocument(part.text.replaceAll('\r\n', '\n'), YAML_VERSION);
-  function extend(path: string[], before: unknown, after: unknown): void {
-    if (after === undefined) return;
-    if (before === undefined || before === null) document.setIn(path, styleNode(document.createNode(after)));
-    else if (Array.isArray(before) && Array.isArray(after))
-      for (const item of after.slice(before.length))
-        document.addIn(path, styleNode(document.createNode(item)));
-    else if (isObject(before) && isObject(after))
-      for (const [key, value] of Object.entries(after)) extend([...path, key], before[key], value);
+  for (const { path, value, isItem } of additions) {
+    const node = styleNode(document.createNode(value));
+    if (isItem) document.addIn(path, node);
+    else document.setIn(path, node);
   }
-  extend([], object, wanted);
   part.text = withLineEndsOf(file, document.toString(YAML_STYLE));
   part.objects = [wanted];
+}
+
+function listAdditions(
+  path: string[],
+  before: unknown,
+  after: unknown,
+): { path: string[]; value: unknown; isItem: boolean }[] {
+  if (after === null) return [];
+  if (before === undefined || before === null) return [{ path, value: after, isItem: false }];
+  if (Array.isArray(before) && Array.isArray(after))
+    return (after as unknown[])
+      .filter((value) => !before.some((one) => isDeepStrictEqual(one, value)))
+      .map((value) => ({ path, value, isItem: true }));
+  if (!isObject(before) || !isObject(after)) return [];
+  return Object.entries(after).flatMap(([key, value]) => listAdditions([...path, key], before[key], value));
 }
 
 /** The whole original stays beside it, under a name that kubectl ignores. */

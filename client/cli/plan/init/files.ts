@@ -43,7 +43,7 @@ export function placeApplication(
       traffic: isManual(traffic)
         ? 'A person switches the traffic at an Approval, unless an entry has a workflowRef.'
         : traffic?.length === 0
-          ? 'There was no Service. Remove this line if users reach the application.'
+          ? 'An empty list means that there is no traffic to switch, which init writes only if it finds no Service.'
           : undefined,
     },
   );

@@ -55,7 +55,7 @@ export async function showReadiness(
     assertNotLocked(first);
     terminal.note(`checking plan ${cluster.namespace}/${name}`);
   }
-  const { plan, application } = await withProgress(terminal, describeWait(context), async () =>
+  const { plan, application } = await withProgress(terminal, describeWait(context, options), async () =>
     readApplicationVerdict(
       cluster.kube,
       options.now === true ? await evaluateNow(context, cluster, first) : first,
@@ -134,10 +134,10 @@ export async function showSiteReadiness(
   return ready === leaving.length ? EXIT.ok : EXIT.invalid;
 }
 
-/** A check usually takes a few seconds, so only a longer wait names what it needs. */
-function describeWait({ now }: CommandContext): () => string | undefined {
+/** With `--now`, a line has just announced the wait. */
+function describeWait({ now }: CommandContext, options: ReadyOptions): () => string | undefined {
   const began = now();
-  let reported = began;
+  let reported = options.now === true ? began : -Infinity;
   return () => {
     if (now() - reported < PROGRESS_MS) return undefined;
     reported = now();
