@@ -65,8 +65,9 @@ export async function startWorkloads(plan: StartPlan, session: Session): Promise
     inventory &&
     formatDuration(Math.max(1, Math.round((Date.now() - Date.parse(inventory.takenAt)) / 1000)) * 1000);
   const message = [
-    `${countOf(plan.changes.length, 'object')} started${inventory ? ` from the inventory of ${inventory.site}, which is ${age} old` : ''}`,
+    `${countOf(plan.changes.length - plan.stopped.length, 'object')} started${inventory ? ` from the inventory of ${inventory.site}, which is ${age} old` : ''}`,
     plan.missing.length > 0 && describeMissing(plan),
+    plan.stopped.length > 0 && `stopped, as in the inventory: ${formatNames(plan.stopped)}`,
     ...describeDefaults(plan, session),
     ...session.notes,
   ];
@@ -87,7 +88,9 @@ function findUnready({ object: started, isOnDemand }: Change, site: Site): Unrea
   if (workload === undefined) return [];
   const { object, replicas } = workload;
   if (replicas === 0)
-    return isOnDemand === true ? [] : [{ object, why: 'another client has scaled it to zero', isPutBack: hasSyncer(object) }];
+    return isOnDemand === true
+      ? []
+      : [{ object, why: 'another client has scaled it to zero', isPutBack: hasSyncer(object) }];
   if (object.apiVersion === 'apps/v1') {
     const { holds, why = 'it is not ready', isTerminal } = evaluateReadiness(object, READINESS);
     return holds ? [] : [{ object, why, isFinal: isTerminal }];
@@ -104,7 +107,10 @@ async function awaitReady(changes: readonly Change[], session: Session): Promise
     if (unready.length === 0) break;
     const zeroed = unready.filter(({ isPutBack }) => isPutBack).map(({ object }) => formatName(object));
     if (zeroed.length > 0)
-      return refuseAction('Conflict', `another client has scaled ${formatNames(zeroed)} to zero; suspend it, and continue the run`);
+      return refuseAction(
+        'Conflict',
+        `another client has scaled ${formatNames(zeroed)} to zero; suspend it, and continue the run`,
+      );
     const final = unready.filter(({ isFinal }) => isFinal);
     const shown = formatNames(
       (final.length > 0 ? final : unready).map(({ object, why }) => `${formatName(object)} (${why})`),
