@@ -318,7 +318,6 @@ spec:
                             - name
                       covers:
                         description: The claims and workloads that hold this data, as Kind/name or namespace/Kind/name.
-                        minItems: 1
                         maxItems: 256
                         type: array
                         items:
@@ -780,6 +779,9 @@ spec:
                         description: When the state was first seen.
                         type: string
                         format: date-time
+                      partial:
+                        description: It is Running, but not with all that the inventory runs.
+                        type: boolean
                       running:
                         description: "If both sites run: the first objects that do."
                         maxItems: 3
