@@ -2,9 +2,8 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { parse } from 'yaml';
 import { readGeneratedFiles } from '../../client/cli/testing/generated-files.js';
-import { CLAIM_SPEC, deploy, service, sites, succeed, useSites } from './protected.js';
+import { CLAIM_SPEC, deploy, readSpec, service, sites, succeed, useSites } from './protected.js';
 import { cronJob, workload } from './support.js';
 
 useSites();
@@ -72,7 +71,7 @@ it(
       '30-plans.yaml.old',
       '30-shop.yaml',
     ]);
-    expect(parse(await readFile(join(dir, '30-shop.yaml'), 'utf8')).spec).toMatchObject({
+    expect(await readSpec(dir, 'shop')).toMatchObject({
       data: [{ covers: ['PersistentVolumeClaim/files'], workflowRef: { name: 'shop-data' } }],
       traffic: [{ name: 'shop' }],
       approvers: { users: [user] },

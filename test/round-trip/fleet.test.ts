@@ -23,7 +23,7 @@ function type(line: string): Promise<{ code: number; out: string; err: string }>
   return new Promise((done) =>
     execFile('sh', ['-c', line], { cwd: sites.folder, env }, (error, out, err) => {
       if (process.env['DROVER_TEST_NAMESPACES'])
-        console.log(`$ ${line} # ${Date.now() - began} ms\n${out}${err}`);
+        process.stdout.write(`$ ${line} # ${Date.now() - began} ms\n${out}${err}`);
       done({ code: Number(error?.code ?? 0), out, err });
     }),
   );

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
 import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
@@ -16,6 +15,7 @@ import {
   deploy,
   listWeb,
   readAll,
+  readSpec,
   service,
   sites,
   succeed,
@@ -62,9 +62,6 @@ function listShop(namespace: string, isLive: boolean): object[] {
     service(namespace),
   ];
 }
-
-const readSpec = async (dir: string, app: string) =>
-  parse(await readFile(join(dir, `30-${app}.yaml`), 'utf8')).spec;
 
 async function defineKind(group: string, kind: string): Promise<void> {
   const plural = `${kind.toLowerCase()}s`;
@@ -243,7 +240,7 @@ describe.concurrent('an application that init has written', { timeout: 400_000 }
       },
     ]);
     for (const kube of [sites.a, sites.b]) {
-      const [web] = listWeb(app, kube === sites.a);
+      const web = workload('Deployment', app, 'web', kube === sites.a ? 2 : 0);
       Object.assign(web.metadata.labels, { [`${group}/name`]: 'shop', [`${group}/namespace`]: flux });
       const key = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'web' };
       await kube.patch(key, web, { kind: 'apply', fieldManager: 'kustomize-controller' });

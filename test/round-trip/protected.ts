@@ -4,6 +4,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
+import { parse } from 'yaml';
+import type { DRApplication } from '../../api/plan/application/schema.js';
 import type { KubeClient } from '../../kube/client.js';
 import { openStack, unique, type Stack } from '../support/stack.js';
 import { approveToEnd, readState, startSites, workload, type Sites } from './support.js';
@@ -41,6 +43,9 @@ export async function succeed(...args: string[]): Promise<string> {
 
 export const readAll = async (dir: string) =>
   (await Promise.all((await readdir(dir)).map((file) => readFile(join(dir, file), 'utf8')))).join('');
+
+export const readSpec = async (dir: string, app: string) =>
+  (parse(await readFile(join(dir, `30-${app}.yaml`), 'utf8')) as DRApplication).spec;
 
 export async function createOnBoth(name: string, list = listWeb, labels = {}, clusters = [sites.a, sites.b]) {
   for (const kube of clusters) {

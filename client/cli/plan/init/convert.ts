@@ -198,6 +198,7 @@ function takeApproval(workflow: DRWorkflow | undefined, reader: PlanReader): boo
   const isGenerated =
     others.length + Object.keys(more).length === 0 &&
     listOtherFields('', action, ['name', 'type', 'approval']).length === 0 &&
+    // oxlint-disable-next-line decisions/messages -- only its text shows whether the user has edited it
     GENERATED_MESSAGE.test(message) &&
     excludeRequester === false &&
     !readOnly &&

@@ -83,10 +83,8 @@ export function describeVerdict(
   { name, status, reason, message, gaps }: ApplicationVerdict,
   style: Style,
 ): string[] {
-  const details = [
-    ...(reason === 'HasGaps' ? [] : [message]),
-    ...gaps.map((gap) => gap.message).filter((text) => reason === 'HasGaps' || !message.includes(text)),
-  ];
+  const repeatsGaps = reason === 'HasGaps' || gaps.some((gap) => gap.reason === reason);
+  const details = [...(repeatsGaps ? [] : [message]), ...gaps.map((gap) => gap.message)];
   return [
     '',
     `${style.dim(`Application ${name} ready:`)} ${toneOf(style, status)(oneLine(`${status} (${reason})`))}`,
