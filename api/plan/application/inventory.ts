@@ -45,12 +45,35 @@ export const inventorySchema = z
 export type Inventory = z.infer<typeof inventorySchema>;
 export type InventoryContents = Omit<Inventory, 'site' | 'takenAt'>;
 
+const declarationSchema = z.object({
+  field: z.string().max(1024).describe('The object, and the JSON pointer of the field.'),
+  revision: text('What the syncer had applied then.'),
+});
+
+/** What a survey of a site has found in Git, by syncer. */
+export type Declarations = Record<string, z.infer<typeof declarationSchema>[]>;
+
 export const gapSchema = z.object({
   reason: text('The kind of gap, such as UnaccountedPod.'),
   subject: z.string().max(1024).describe('What it is about, such as shop/Deployment/web.'),
   message: z.string().max(2048).describe('The cause and the fix.'),
+  lines: z.string().optional().describe('YAML for the manifest of a syncer, which closes the gap.'),
+  declared: listOf(
+    declarationSchema,
+    'The fields that Git declares. They are kept after a move has taken their ownership.',
+  ).optional(),
 });
 export type Gap = z.infer<typeof gapSchema>;
+
+export const listDeclarations = (
+  gaps: readonly (Gap & { site?: string | undefined })[] | undefined,
+  site: string,
+): Declarations =>
+  Object.fromEntries(
+    (gaps ?? []).flatMap(({ subject, declared, ...gap }) =>
+      declared && gap.site === site ? [[subject, declared]] : [],
+    ),
+  );
 
 /** One reading of a site. Its lists are sorted, and omit excluded objects, so an unchanged site gives an equal survey. */
 export interface SiteSurvey {
@@ -61,6 +84,8 @@ export interface SiteSurvey {
   /** The pods that Stop would wait for, as `namespace/Pod/name`. */
   pods: string[];
   gaps: (Gap & { reason: SurveyGapReason })[];
+  /** The syncers in this cluster that a move may ask or suspend, as entries for `spec.gitOps.syncers`. */
+  syncers?: string[] | undefined;
 }
 
 /** `NotListable` has the subject `namespace/Kind`, and `MissingNamespace` the namespace. With either, the survey is incomplete. */
@@ -68,5 +93,8 @@ export type SurveyGapReason =
   | 'UnaccountedPod'
   | 'UnaccountedClaim'
   | 'Contested'
+  | 'GitOpsStalled'
+  | 'GitOpsSuspended'
+  | 'SwitchMissing'
   | 'NotListable'
   | 'MissingNamespace';

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { cel, conditionsSchema, time } from '../../core/schema.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { approval } from '../actions/approval.js';
+import { gitOpsSchema, switchSchema } from '../gitops.js';
 import { objectivesSpecSchema } from '../schema/objectives.js';
 import { planSpecSchema, workflowReferenceSchema } from '../schema/plan.js';
 import { gapSchema, inventorySchema, MAX_INVENTORY_ITEMS } from './inventory.js';
@@ -29,7 +30,7 @@ const entryFields = {
 const dataEntrySchema = z
   .object({
     ...entryFields,
-    covers: objectList('The claims and workloads that hold this data').min(1),
+    covers: objectList('The claims and workloads that hold this data'),
     disposable: z.boolean().optional().describe('The data need not move, so the entry has no step.'),
   })
   .describe('Data of the application, and how it moves.');
@@ -72,6 +73,8 @@ export const applicationSpecSchema = z
       .optional()
       .describe('Recovery objectives of a move.'),
     exclude: objectList('Workloads and pods that a move leaves alone').optional(),
+    gitOps: gitOpsSchema.optional(),
+    switch: switchSchema.optional(),
     data: z
       .array(dataEntrySchema)
       .max(50)
@@ -102,6 +105,7 @@ const siteStatusSchema = z
         'Running, Stopped, Silent, Unreadable if access to it fails, or Unknown from a move to its survey.',
       ),
     since: time('When the state was first seen.'),
+    partial: z.boolean().optional().describe('It is Running, but not with all that the inventory runs.'),
     running: z
       .array(z.string())
       .max(MAX_NAMED_RUNNING)
