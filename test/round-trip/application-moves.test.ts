@@ -1,6 +1,7 @@
 /** Moves of applications with autoscalers, users' workflows, several namespaces, and inside a user's plan. */
 import { afterAll, beforeAll, describe, it, type TestContext } from 'vitest';
 import type { DRPlanExecution } from '../../api/plan/types.js';
+import { EXECUTION_TYPE } from '../../client/shared/executions.js';
 import { keyOf, type KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { drover } from '../support/drover.js';
@@ -118,6 +119,8 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
     };
     const app = await deploy(listObjects);
     const [rollout, scaledJob, web, consumer] = listObjects(app);
+    const scaleAsKeda = (object: KubeObject, replicas: number) =>
+      b.patch(keyOf(object), { spec: { replicas } }, { kind: 'merge', fieldManager: 'keda' });
     const readCustom = async () => [
       ...(await readBoth(rollout)).map(({ spec }) => spec.replicas),
       ...(await readBoth(scaledJob)).map(({ metadata }) => metadata.annotations?.[PAUSE]),
@@ -126,16 +129,16 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
       async () =>
         (await a.get<{ status: { readyReplicas?: number } }>(keyOf(web))).status.readyReplicas === 2,
     );
-    await createApplication({ namespaces: [app] });
+    await createApplication({ namespaces: [app], traffic: [] });
     await awaitReason('ChecksPassed');
 
     const ending = finish(await stack.execute('shop-to-site-b'));
     await poll(async () => (await readState(b, app)).web === 2);
-    await merge(b, web, { spec: { replicas: 0 } });
+    await scaleAsKeda(web, 0);
     const run = expectSuccess(await ending);
     expect(await readCustom()).toEqual([0, 3, 'true', undefined]);
 
-    await merge(b, consumer, { spec: { replicas: 2 } });
+    await scaleAsKeda(consumer, 2);
     expectSuccess(await stack.ended(await stack.revert(run)));
     expect(await readCustom()).toEqual([3, 0, undefined, 'true']);
     expect(await readStates(app)).toEqual([
@@ -226,24 +229,29 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
       await awaitReason('ChecksPassed', name);
     }
     for (const site of ['site-a', 'site-b']) {
-      const actions = names.map((name) => ({
-        name,
-        type: 'Plan',
-        dependsOn: [],
-        plan: { name: `${name}-to-${site}` },
-      }));
-      const reversedBy = [site === 'site-a' ? 'all-to-site-b' : 'all-to-site-a'];
-      await stack.simplePlan(`all-to-${site}`, actions, { plan: { readiness: undefined, reversedBy } });
+      for (const name of names)
+        await stack.workflow(`${name}-${site}`, {
+          actions: [{ name: 'move', type: 'Plan', plan: { name: `${name}-to-${site}` } }],
+        });
+      const workflows = names.map((name) => ({ workflowRef: { name: `${name}-${site}` } }));
+      await stack.plan(`all-to-${site}`, {
+        readiness: undefined,
+        reversedBy: [site === 'site-a' ? 'all-to-site-b' : 'all-to-site-a'],
+        stages: [{ name: 'all', parallel: true, workflows }],
+      });
     }
     const moveAll = async (site: string, runMode: 'Planned' | 'Emergency') => {
       const run = await stack.execute(`all-to-${site}`, { runMode });
-      const approve = (...flags: string[]) =>
-        drover('approve', run.metadata.name, '-n', stack.namespace, ...flags);
-      await poll(async () => {
-        expect((await stack.get(run)).status?.phase).not.toBe('Failed');
-        return (await approve()).err.split('Move the data').length > names.length;
-      });
-      expect(await approve('--yes')).toMatchObject({ code: 0 });
+      await poll(
+        async () =>
+          (await stack.kube.list<DRPlanExecution>(EXECUTION_TYPE, { namespace: stack.namespace })).items,
+        (all) =>
+          all.filter(
+            ({ spec, status }) => spec.planRef !== run.spec.planRef && status?.waitingFor === 'Approval',
+          ).length === names.length,
+      );
+      const { code, err } = await drover('approve', run.metadata.name, '--yes', '-n', stack.namespace);
+      expect(code, err).toBe(0);
       expectSuccess(await stack.ended(run));
     };
     const expectAllAt = async (site: string) => {

@@ -1,7 +1,7 @@
 /** Two clusters that each test reaches through relays of its own, so that concurrent tests can lose a site. */
 import { isTerminalExecution } from '../../api/core/phase.js';
 import { APPLICATION_TYPE } from '../../api/plan/application/names.js';
-import { SURVEY_INTERVAL_MS } from '../../api/plan/application/ready.js';
+import { judgeApplication, SURVEY_INTERVAL_MS } from '../../api/plan/application/ready.js';
 import type { DRApplication } from '../../api/plan/application/schema.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import { createClient } from '../../client/api/index.js';
@@ -79,16 +79,22 @@ export async function connectSites(clusters: readonly SecondCluster[]) {
       const since = Date.now();
       const status = { surveyedAt: new Date(since - SURVEY_INTERVAL_MS).toISOString() };
       await kube.patch(keyOf(name), { status }, { kind: 'merge', subresource: 'status' });
-      const { metadata } = await poll(
-        () => readApplication(name),
-        // The bridge uses the API server's clock, of which it knows whole seconds.
-        (now) => Date.parse(now.status.surveyedAt ?? '') > since - 2000,
+      const read = async () => {
+        const plans = await Promise.all(SITES.map((site) => stack.getPlan(`${name}-to-${site}`)));
+        const application = await readApplication(name);
+        return {
+          application,
+          due: judgeApplication(application, { plans, fault: undefined, now: Date.now() }),
+        };
+      };
+      // The bridge uses the API server's clock, of which it knows whole seconds. The verdict follows in a write of its own.
+      const { application } = await poll(
+        read,
+        ({ application: now, due }) =>
+          Date.parse(now.status.surveyedAt ?? '') > since - 2000 &&
+          condition(now, 'Ready')?.reason === due.reason,
       );
-      // The verdict follows in a write of its own, and only if it has changed.
-      return poll(
-        () => readApplication(name),
-        (now) => now.metadata.resourceVersion !== metadata.resourceVersion || Date.now() > since + 4000,
-      );
+      return application;
     },
     /** Approves each Approval, except that it cancels the run in the stage `cancelAt` or a later one. */
     async finish(created: DRPlanExecution, cancelAt?: 'data' | 'traffic'): Promise<DRPlanExecution> {

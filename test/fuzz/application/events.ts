@@ -26,7 +26,7 @@ export type Event =
   | { do: 'move'; to: Role; mode: Mode; isFresh?: boolean; halt?: Halt | undefined };
 
 export interface History {
-  /** Without a data step, a move can be reverted. */
+  /** It has an Approval for data and one for traffic. Without them, a move can be reverted. */
   hasData: boolean;
   /** Git has counts for each site, and Flux puts them back until the team has it ignore them after the events. */
   isContested?: boolean;

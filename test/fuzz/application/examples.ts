@@ -1,4 +1,4 @@
-/** Histories that have shown a fault, each named after what must hold. */
+/** Histories that have shown a fault, and their nearest healthy cases. Each is named after what must hold. */
 import type { Event, Halt, History, Mode } from './events.js';
 
 const move = (mode: Mode, halt?: Halt, to: 'active' | 'standby' = 'standby'): Event => ({

@@ -171,8 +171,7 @@ export class MemoryInstallation implements Installation {
       const { name, type, emergency } = step.action;
       const { phase, reason, effect } = step.status;
       if (phase === 'Succeeded' || (reason === TOLERATED && !repeatActions.includes(name))) continue;
-      const isHalt = halt === step.stage || (halt === 'data' && step.stage === 'traffic');
-      if (isHalt) return { phase: 'Cancelled' };
+      if (halt === step.stage) return { phase: 'Cancelled' };
       const own = { name, type, effect: effect === 'None' ? undefined : effect } as ActionStatus;
       step.status = { name, type, ...(await this.#runStep(step, runMode as Mode, own)) } as ActionStatus;
       if (step.status.phase === 'Succeeded') continue;

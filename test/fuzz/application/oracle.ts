@@ -61,7 +61,7 @@ export class Oracle {
   /** The site that a successful move has left, until it has been seen stopped. */
   #left: Site | undefined;
   /** The sites before the first of the latest runs in one direction. */
-  #origin: { to: Site; views: Views; isStarted?: boolean } | undefined;
+  #origin: { to: Site; views: Views; isStarted: boolean; hasMoved: boolean } | undefined;
 
   get isSettled(): boolean {
     return this.#halfDone.size === 0;
@@ -114,14 +114,17 @@ export class Oracle {
     if (kind === 'revert' && hasSucceeded) {
       this.#checkRevert(to, before, after);
       this.#halfDone.delete(to);
-      [this.active, this.isServing, this.#origin] = [otherThan(to), this.isSettled, undefined];
+      if (this.#origin?.to !== to || this.#origin.hasMoved) this.active = otherThan(to);
+      [this.isServing, this.#origin] = [this.isSettled, undefined];
       return;
     }
     if (kind !== 'revert') {
       const isFirst = kind === 'new' && (this.#origin?.to !== to || !this.#halfDone.has(to));
       const views = isFirst ? before : (this.#origin?.views ?? before);
-      this.#origin = { to, views, isStarted: run.done.includes('start') };
-      if (effects.includes('data') || effects.includes('start')) this.active = to;
+      const moves = effects.includes('data') || effects.includes('start');
+      const hasMoved = moves || (!isFirst && this.#origin?.hasMoved === true);
+      this.#origin = { to, views, isStarted: run.done.includes('start'), hasMoved };
+      if (moves) this.active = to;
     }
     this.isServing = kind !== 'revert' && run.done.includes('start');
     this.#halfDone.add(to);
@@ -164,7 +167,9 @@ export class Oracle {
   #checkRevert(to: Site, before: Views, after: Views): void {
     const [from, origin] = [otherThan(to), this.#origin];
     if (origin?.isStarted !== true) return;
-    for (const name of listRunning(before[to]).filter((one) => this.listCertain().includes(one))) {
+    for (const name of listRunning(before[to]).filter(
+      (one) => isIntact(before[to]) || this.listCertain().includes(one),
+    )) {
       this.check('reverted', (after[from].counts[name] ?? 0) > 0, `${name} does not run at ${from}`);
       const mayStay = (origin.views[to].counts[name] ?? 0) !== 0;
       this.check('reverted', mayStay || after[to].counts[name] === 0, `${name} still runs at ${to}`);

@@ -64,8 +64,10 @@ class Player {
     await this.#sites.reconcile();
     for (const name of Object.keys(FIRST)) await this.#sites.scale('site-a', name, name === 'web' ? 3 : 1);
     await this.#observe();
-    const data = hasData ? [{ name: 'files', covers: ['PersistentVolumeClaim/files'] }] : [];
-    await this.#drover.createApplication({ namespaces: this.#drover.namespaces, sites: SITES, data });
+    const entries = hasData
+      ? { data: [{ name: 'files', covers: ['PersistentVolumeClaim/files'] }] }
+      : { traffic: [] };
+    await this.#drover.createApplication({ namespaces: this.#drover.namespaces, sites: SITES, ...entries });
     await this.#survey();
   }
 
