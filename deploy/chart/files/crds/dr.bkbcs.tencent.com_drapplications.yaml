@@ -118,6 +118,70 @@ spec:
                     minLength: 1
                     maxLength: 512
                     type: string
+                gitOps:
+                  description: The GitOps tools that deploy to the sites.
+                  type: object
+                  properties:
+                    syncers:
+                      description: Flux and Argo CD objects that deploy the workloads, as namespace/Kind/name. Drover reads them, asks them to reconcile, and may suspend them in an Emergency run.
+                      maxItems: 128
+                      type: array
+                      items:
+                        pattern: ^[a-z0-9][a-z0-9-]*\/(Kustomization|HelmRelease|Application|ApplicationSet)\/[a-z0-9][a-z0-9.-]*$
+                        maxLength: 340
+                        type: string
+                    uncontested:
+                      description: Syncers that leave the fields of a move alone although Drover cannot verify it, as their gaps name them.
+                      maxItems: 128
+                      type: array
+                      items:
+                        minLength: 1
+                        maxLength: 340
+                        type: string
+                switch:
+                  description: A field at each site by which Git decides whether the workloads run there.
+                  type: object
+                  properties:
+                    apiVersion:
+                      description: API version of the object.
+                      minLength: 1
+                      maxLength: 253
+                      type: string
+                    kind:
+                      description: Kind of the object.
+                      minLength: 1
+                      maxLength: 253
+                      type: string
+                    namespace:
+                      description: Namespace of the object, unless its kind is cluster-scoped.
+                      minLength: 1
+                      maxLength: 253
+                      type: string
+                    name:
+                      description: Name of the object.
+                      minLength: 1
+                      maxLength: 253
+                      type: string
+                    field:
+                      description: JSON pointer of a string field, such as /data/role. It cannot lead through a list.
+                      pattern: ^(\/[^/]+){2,}$
+                      maxLength: 512
+                      type: string
+                    active:
+                      description: Its value at the site that runs.
+                      maxLength: 4096
+                      type: string
+                    standby:
+                      description: Its value at the other site.
+                      maxLength: 4096
+                      type: string
+                  required:
+                    - apiVersion
+                    - kind
+                    - name
+                    - field
+                    - active
+                    - standby
                 data:
                   description: What holds data, in the order in which it moves.
                   maxItems: 50
@@ -716,6 +780,9 @@ spec:
                         description: When the state was first seen.
                         type: string
                         format: date-time
+                      partial:
+                        description: It is Running, but not with all that the inventory runs.
+                        type: boolean
                       running:
                         description: "If both sites run: the first objects that do."
                         maxItems: 3
@@ -961,6 +1028,27 @@ spec:
                         description: The cause and the fix.
                         maxLength: 2048
                         type: string
+                      lines:
+                        description: YAML for the manifest of a syncer, which closes the gap.
+                        type: string
+                      declared:
+                        description: The fields that Git declares. They are kept after a move has taken their ownership.
+                        maxItems: 1000
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            field:
+                              description: The object, and the JSON pointer of the field.
+                              maxLength: 1024
+                              type: string
+                            revision:
+                              description: What the syncer had applied then.
+                              maxLength: 253
+                              type: string
+                          required:
+                            - field
+                            - revision
                       site:
                         description: The site that has it.
                         type: string

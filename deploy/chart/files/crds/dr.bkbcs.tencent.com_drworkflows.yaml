@@ -1808,10 +1808,11 @@ spec:
                         type: object
                         properties:
                           operation:
-                            description: Stop or Start.
+                            description: Stop or Start. SuspendGitOps does only what both do first in an Emergency run of an application.
                             enum:
                               - Stop
                               - Start
+                              - SuspendGitOps
                             type: string
                           namespaces:
                             description: Namespaces of the workloads.
@@ -1835,6 +1836,70 @@ spec:
                             minLength: 1
                             maxLength: 253
                             type: string
+                          gitOps:
+                            description: The GitOps tools that deploy to the sites.
+                            type: object
+                            properties:
+                              syncers:
+                                description: Flux and Argo CD objects that deploy the workloads, as namespace/Kind/name. Drover reads them, asks them to reconcile, and may suspend them in an Emergency run.
+                                maxItems: 128
+                                type: array
+                                items:
+                                  pattern: ^[a-z0-9][a-z0-9-]*\/(Kustomization|HelmRelease|Application|ApplicationSet)\/[a-z0-9][a-z0-9.-]*$
+                                  maxLength: 340
+                                  type: string
+                              uncontested:
+                                description: Syncers that leave the fields of a move alone although Drover cannot verify it, as their gaps name them.
+                                maxItems: 128
+                                type: array
+                                items:
+                                  minLength: 1
+                                  maxLength: 340
+                                  type: string
+                          switch:
+                            description: A field at each site by which Git decides whether the workloads run there.
+                            type: object
+                            properties:
+                              apiVersion:
+                                description: API version of the object.
+                                minLength: 1
+                                maxLength: 253
+                                type: string
+                              kind:
+                                description: Kind of the object.
+                                minLength: 1
+                                maxLength: 253
+                                type: string
+                              namespace:
+                                description: Namespace of the object, unless its kind is cluster-scoped.
+                                minLength: 1
+                                maxLength: 253
+                                type: string
+                              name:
+                                description: Name of the object.
+                                minLength: 1
+                                maxLength: 253
+                                type: string
+                              field:
+                                description: JSON pointer of a string field, such as /data/role. It cannot lead through a list.
+                                pattern: ^(\/[^/]+){2,}$
+                                maxLength: 512
+                                type: string
+                              active:
+                                description: Its value at the site that runs.
+                                maxLength: 4096
+                                type: string
+                              standby:
+                                description: Its value at the other site.
+                                maxLength: 4096
+                                type: string
+                            required:
+                              - apiVersion
+                              - kind
+                              - name
+                              - field
+                              - active
+                              - standby
                         required:
                           - operation
                           - namespaces
