@@ -156,5 +156,8 @@ export const POD_REFERENCE_KINDS = [
   'PersistentVolumeClaim',
 ] as const;
 
+/** Those that an application's standby must have. A data entry brings the claims. */
+export const DEPENDENCY_KINDS: readonly string[] = ['ServiceAccount', 'Secret', 'ConfigMap'];
+
 /** Sites often pull from registries of their own, so only the last part of the name and the tag or digest count. */
 export const withoutRegistry = (image = 'no image'): string => image.slice(image.lastIndexOf('/') + 1);

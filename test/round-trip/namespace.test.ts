@@ -79,6 +79,17 @@ async function defineKind(group: string, kind: string): Promise<void> {
   }
 }
 
+it('names a Secret that the standby lacks, if its account may list Secrets [O13.4]', async () => {
+  const { app, init, joinSite, protect, ready } = await deploy(listShop);
+  await sites.b.delete({ apiVersion: 'v1', kind: 'Secret', namespace: app, name: 'db' });
+  const gap = `site-b lacks Secret/db, without which ${app}/Deployment/web cannot start`;
+  expect(await protect()).toContain(gap);
+  expect(await ready()).toMatchObject({ code: 0 });
+  expect(await succeed(...init, '--read-secrets')).toMatch(/drover join site-b .* --read-secrets/);
+  await succeed(...joinSite('site-b'), '--read-secrets');
+  expect(await ready()).toMatchObject({ code: 1, out: expect.stringContaining(gap) });
+}, 300_000);
+
 it(
   'fails over without the primary, fences it, fails back and fails over again [O12.15] [O12.16] [O13.10] [S5.66] [S9.1] [S9.20]',
   { timeout: 600_000 },

@@ -229,6 +229,15 @@ describe('gaps', () => {
     ).toEqual(['OtherImage shop/Deployment/db', 'TwinMissing shop/Deployment/web']);
   });
 
+  it('name what the pods of a healthy workload would lack at the standby [O13.4]', () => {
+    const standby = site('b', { ...IDLE, broken: 0 });
+    const lacks = { 'shop/Deployment/web': ['ConfigMap/web'], 'shop/Deployment/broken': ['Secret/old'] };
+    const reading = { ...standby, survey: { ...standby.survey, lacks } };
+    expect(gapsOf(survey({}, 0, site('a', { ...LIVE, broken: -1 }), reading))).toEqual([
+      'DependencyMissing shop/Deployment/web',
+    ]);
+  });
+
   it('outlast an outage of their site, and are limited [O13.4]', () => {
     const gaps = Array.from({ length: 101 }, (_, n) => ({
       reason: 'UnaccountedPod',

@@ -86,6 +86,8 @@ export interface SiteSurvey {
   gaps: (Gap & { reason: SurveyGapReason })[];
   /** The syncers in this cluster that a move may ask or suspend, as entries for `spec.gitOps.syncers`. */
   syncers?: string[] | undefined;
+  /** For each workload and CronJob, the objects of its pods that the site lacks, as `Kind/name`. */
+  lacks?: Record<string, string[]> | undefined;
 }
 
 /** `NotListable` has the subject `namespace/Kind`, and `MissingNamespace` the namespace. With either, the survey is incomplete. */

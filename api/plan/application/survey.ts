@@ -201,6 +201,17 @@ function listTwinGaps(
           message: `${site} lacks ${subject}; deploy it there, stopped, or add it to spec.exclude`,
         },
       ];
+    // A workload that was not ready may lack the same where it runs.
+    const lacks = 'survey' in reading && !('ready' in item && !item.ready) && reading.survey.lacks?.[subject];
+    if (lacks)
+      return [
+        {
+          reason: 'DependencyMissing',
+          subject,
+          site,
+          message: `${site} lacks ${lacks.join(', ')}, without which ${subject} cannot start; deploy that there, or add it to covers of the data entry that creates it`,
+        },
+      ];
     // Only two readings of the same moment show that a release has missed a site.
     const [wanted, found] = [formatImages(current?.get(subject)), formatImages(twin)];
     if (wanted === '' || wanted === found) return [];

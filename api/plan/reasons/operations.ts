@@ -204,6 +204,10 @@ export const APPLICATIONS = {
       'A move of the application is running.',
       'Wait for it or cancel it, then delete the application.',
     ],
+    DependencyMissing: [
+      'The standby site lacks a ServiceAccount, ConfigMap or Secret that the pods of a workload need.',
+      'Deploy it there. If a data step creates it, add it to `covers` of that entry.',
+    ],
     GitOpsStalled: [
       'A syncer of the standby site is suspended or failing, so a move may start an old release.',
       'Resume or repair it.',

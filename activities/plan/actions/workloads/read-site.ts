@@ -66,7 +66,7 @@ export async function discoverCustomTypes({ kube, signal, renewLimit }: SiteRead
 export async function listInNamespaces(
   types: readonly ObjectType[],
   namespaces: readonly string[],
-  { kube, signal, renewLimit }: SiteReader,
+  { kube, signal, renewLimit, metadataOnly }: SiteReader & { metadataOnly?: boolean },
 ): Promise<Pick<Site, 'objects' | 'unlisted'>> {
   setMaxListeners(0, signal);
   const unlisted: Site['unlisted'] = [];
@@ -74,7 +74,7 @@ export async function listInNamespaces(
   const lists = await mapWithLimit(requests, CONCURRENT_REQUESTS, async ({ namespace, type }) => {
     const objects: KubeObject[] = [];
     try {
-      for await (const { items } of listPages<KubeObject>(kube, type, { namespace, signal })) {
+      for await (const { items } of listPages<KubeObject>(kube, type, { namespace, signal, metadataOnly })) {
         objects.push(...items.map((item) => ({ ...item, ...type })));
         renewLimit?.();
       }

@@ -11,6 +11,7 @@ import { surveySyncers } from '../../gitops/gaps.js';
 import { createSyncerFinder } from '../../gitops/syncers.js';
 import { findOrdinal } from '../objects/losses/stateful-set.js';
 import { planStop } from './changes.js';
+import { findMissingDependencies } from './dependencies.js';
 import { describeUnusableSwitch, readMovedFields } from './moved-fields.js';
 import { discoverCustomTypes, listInNamespaces, readSite, type SiteReader } from './read-site.js';
 import {
@@ -51,7 +52,10 @@ export async function surveySite(
     ({ namespace }) => !site.missingNamespaces.includes(namespace),
   );
   const kept = claims.objects.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  const gitOps = await surveyGitOps(site, scope, reader, declarations);
+  const [gitOps, lacks] = await Promise.all([
+    surveyGitOps(site, scope, reader, declarations),
+    findMissingDependencies(site, scope, reader),
+  ]);
   const gaps: Gaps = [
     ...site.missingNamespaces.map((subject) => ({
       reason: 'MissingNamespace' as const,
@@ -75,6 +79,7 @@ export async function surveySite(
     pods: site.pods.flatMap(({ pod, role }) => (role === 'unaccounted' ? [] : formatName(pod))).sort(),
     gaps: sortBy(gaps, ({ reason, subject }) => `${reason} ${subject}`),
     syncers: gitOps.syncers,
+    lacks,
   };
 }
 

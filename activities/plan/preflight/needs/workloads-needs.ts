@@ -6,6 +6,7 @@ import type { Action } from '../../../../api/plan/types.js';
 import {
   applicationKeyOf,
   CRON_JOB,
+  DEPENDENCY_KINDS,
   ENTRY_POINT_TYPES,
   OBSERVED_TYPES,
   SCALABLE_TYPES,
@@ -25,7 +26,10 @@ export function listWorkloadsNeeds({ workloads }: Action, { scope }: NeedContext
     });
     const listed = [...SCALABLE_TYPES, ...SWITCHED_TYPES, ...OBSERVED_TYPES];
     // An application is surveyed with the credentials of its plans.
-    const surveyed = workloads.application === undefined ? [] : ENTRY_POINT_TYPES;
+    const surveyed =
+      workloads.application === undefined
+        ? []
+        : [...ENTRY_POINT_TYPES, ...DEPENDENCY_KINDS.map((kind) => ({ apiVersion: 'v1', kind }))];
     return [
       optionalNeed(['get'], coreObjects('Namespace', undefined, namespace)),
       { verbs: ['list', 'watch'], on: coreObjects('Pod', namespace) },
@@ -42,7 +46,7 @@ export function listWorkloadsNeeds({ workloads }: Action, { scope }: NeedContext
       optional(['list', 'patch'], coreObjects('PersistentVolumeClaim')),
       // Readiness compares a start with the quotas.
       ...['ResourceQuota', 'LimitRange'].map((kind) => optional(['list'], coreObjects(kind))),
-      ...surveyed.map((type) => optional(['list'], type)),
+      ...surveyed.map((type) => ({ ...optional(['list'], type), listsSecrets: type.kind === 'Secret' })),
       ...(workloads.gitOps === undefined ? [] : [optional(['list'], DATABASE_TYPE)]),
     ];
   });

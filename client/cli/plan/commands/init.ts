@@ -35,8 +35,7 @@ const listNamespaceOptions = (): Option[] => [
     '--system-namespace <name>',
     'namespace in which Drover is installed (env: DROVER_NAMESPACE; default: drover-system)',
   ),
-  // Scripts for 0.4.0 pass it. The checks of an application read no Secret.
-  readSecretsOption().hideHelp(),
+  readSecretsOption(),
 ];
 
 export function addInit(program: Command, perform: CommandRunner): void {

@@ -174,7 +174,11 @@ export function printLeftOut(
   }
 }
 
-export function listNextCommands(context: CommandContext, dir: string, drafts: readonly Draft[]): string[] {
+export function listNextCommands(
+  context: CommandContext,
+  { dir, readSecrets }: { dir: string; readSecrets: boolean },
+  drafts: readonly Draft[],
+): string[] {
   const format = (command: string, namespace?: string): string =>
     createCommandContext({ ...context, options: { ...context.options, namespace } }).formatCommand(command);
   const files = `-f ${quoteShellWord(dir)}`;
@@ -184,7 +188,7 @@ export function listNextCommands(context: CommandContext, dir: string, drafts: r
     : undefined;
   const joins = drafts.flatMap(({ sites }) =>
     sites.map(({ name, context: from }) =>
-      format(`join ${name} --from-context ${quoteShellWord(from)} ${files}`, fallback),
+      format(`join ${name} --from-context ${quoteShellWord(from)} ${files}${readSecrets ? ' --read-secrets' : ''}`, fallback),
     ),
   );
   const homes = new Set(drafts.map(({ application }) => application.metadata.namespace ?? fallback));

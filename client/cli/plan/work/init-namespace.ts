@@ -43,6 +43,7 @@ export interface InitNamespaceOptions extends ProposalOptions {
   standby?: string;
   exclude?: string[];
   systemNamespace?: string;
+  readSecrets?: boolean;
 }
 
 const CONCURRENT_APPLICATIONS = 4;
@@ -116,9 +117,10 @@ export async function initFromNamespace(
     terminal.out(
       "Next: repeat this command with --context for Drover's cluster, to get the commands that apply the files",
     );
-  else
-    for (const line of ['Next:', ...listNextCommands(context, dir, drafts).map((one) => `  ${one}`)])
-      terminal.out(line);
+  else {
+    const commands = listNextCommands(context, { dir, readSecrets: options.readSecrets === true }, drafts);
+    for (const line of ['Next:', ...commands.map((one) => `  ${one}`)]) terminal.out(line);
+  }
   return leftOut.some(({ kind }) => kind === 'Failed' || (kind === 'Unfit' && selector !== undefined))
     ? EXIT.invalid
     : EXIT.ok;
