@@ -35,11 +35,12 @@ function toInstallation(sites: RelayedSites): Installation {
         if (!(error instanceof KubeError) || error.code >= 500) throw error;
         return { metadata: { name: 'rejected' }, spec, status: { phase: 'Failed', message: error.message } };
       });
-      if (created.metadata.name === 'rejected') return created as DRPlanExecution;
-      const run = await sites.finish(created as DRPlanExecution, halt === 'data' ? halt : halt && 'traffic');
+      if (created.metadata.name === 'rejected') return created;
+      const run = await sites.finish(created, halt === 'data' ? halt : halt && 'traffic');
       await sites.listRuns();
       await poll(async () => {
-        const { move } = (await sites.readApplication()).status;
+        const { move }: { move?: { startTime?: string; running?: boolean } } = (await sites.readApplication())
+          .status;
         const isSeen = Date.parse(move?.startTime ?? '') > Date.parse(run.status.startTime) - 1000;
         return move?.running !== true && (run.status.temporal === undefined || isSeen);
       });

@@ -27,8 +27,10 @@ afterAll(() => Promise.all(clusters.map((cluster) => cluster.close())));
 
 const merge = (kube: KubeClient, object: KubeObject, patch: object) =>
   kube.patch(keyOf(object), patch, { kind: 'merge' });
-const readBoth = (object: KubeObject) => Promise.all([a, b].map((kube) => kube.get<Live>(keyOf(object))));
-const readStates = (namespace: string) => Promise.all([a, b].map((kube) => readState(kube, namespace)));
+const readBoth = (object: KubeObject): Promise<Live[]> =>
+  Promise.all([a, b].map((kube) => kube.get<Live>(keyOf(object))));
+const readStates = (namespace: string): Promise<Record<string, unknown>[]> =>
+  Promise.all([a, b].map((kube) => readState(kube, namespace)));
 
 /** @param list the objects of a site, by whether it is the active one */
 async function deploy(list: (namespace: string, isActive: boolean) => KubeObject[]): Promise<string> {
@@ -190,7 +192,7 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
       traffic: [{ name: 'www', workflowRef: { name: 'dns' }, params: [{ name: 'host', value: 'www' }] }],
     });
     await awaitReason('ChecksPassed');
-    const readSites = async () => {
+    const readSites = async (): Promise<Record<string, unknown>[]> => {
       const [front, back, maps] = await Promise.all([
         readStates(app),
         readStates(store),

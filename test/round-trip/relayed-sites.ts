@@ -58,14 +58,14 @@ export async function connectSites(clusters: readonly SecondCluster[]) {
     lost,
     listRuns,
     readApplication,
-    async setLost(site: Site, isLost: boolean): Promise<void> {
+    setLost: async (site: Site, isLost: boolean): Promise<void> => {
       if (isLost === lost.has(site)) return;
       lost[isLost ? 'add' : 'delete'](site);
       const relay = relays[SITES.indexOf(site)];
       if (isLost) relay.fail('refused');
       else await relay.restore();
     },
-    async createApplication(spec: object, name = 'shop'): Promise<void> {
+    createApplication: async (spec: object, name = 'shop'): Promise<void> => {
       const approvers = { users: [self.userInfo.username] };
       await stack.create({
         ...APPLICATION_TYPE,
@@ -74,7 +74,7 @@ export async function connectSites(clusters: readonly SecondCluster[]) {
       });
     },
     /** Makes the last survey old enough for the next, and waits for its verdict. */
-    async surveyNow(name = 'shop'): Promise<DRApplication> {
+    surveyNow: async (name = 'shop'): Promise<DRApplication> => {
       await poll(async () => (await readApplication(name)).status?.surveyedAt);
       const since = Date.now();
       const status = { surveyedAt: new Date(since - SURVEY_INTERVAL_MS).toISOString() };
@@ -97,7 +97,7 @@ export async function connectSites(clusters: readonly SecondCluster[]) {
       return application;
     },
     /** Approves each Approval, except that it cancels the run in the stage `cancelAt` or a later one. */
-    async finish(created: DRPlanExecution, cancelAt?: 'data' | 'traffic'): Promise<DRPlanExecution> {
+    finish: async (created: DRPlanExecution, cancelAt?: 'data' | 'traffic'): Promise<DRPlanExecution> => {
       const { name } = created.metadata;
       for (let answered: string | undefined; ;) {
         const isHeld = (now: DRPlanExecution) =>
@@ -115,7 +115,7 @@ export async function connectSites(clusters: readonly SecondCluster[]) {
       }
     },
     execute: ({ planRef, ...spec }: DRPlanExecutionSpec) => stack.execute(planRef, spec),
-    async close(): Promise<void> {
+    close: async (): Promise<void> => {
       for (const relay of relays) relay.close();
       await stack.close();
     },

@@ -152,8 +152,8 @@ export class MemoryInstallation implements Installation {
       return this.#steps.get(earlier).map((step) => ({ ...step, status: { ...step.status, carriedOver } }));
     }
     return this.#bridge.planOf(run).spec.stages.map(({ name: stage, workflows: [{ workflowRef }] }) => {
-      const [action] = this.#bridge.workflows.find(({ metadata }) => metadata.name === workflowRef.name).spec
-        .actions;
+      const { name }: { name: string } = workflowRef;
+      const [action] = this.#bridge.workflows.find(({ metadata }) => metadata.name === name).spec.actions;
       const site = action.target?.kubeconfigSecretRef.name.includes('from') ? otherThan(to) : to;
       return { stage, action, site, status: { name: action.name, type: action.type, phase: 'Pending' } };
     });

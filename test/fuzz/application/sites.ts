@@ -25,6 +25,11 @@ interface Item {
   startsItself: boolean;
 }
 
+interface Deployed {
+  namespaces: Set<string>;
+  items: Map<string, Item & { tag: number; serial: number }>;
+}
+
 export interface SiteView {
   answers: boolean;
   /** It has both namespaces. */
@@ -87,12 +92,10 @@ export class Sites {
   readonly #kube: Record<Site, KubeClient>;
   readonly #namespaces: readonly string[];
   readonly #lost: ReadonlySet<Site>;
-  readonly #state = Object.fromEntries(
-    SITES.map((site) => [
-      site,
-      { namespaces: new Set<string>(), items: new Map<string, Item & { tag: number; serial: number }>() },
-    ]),
-  );
+  readonly #state: Record<Site, Deployed> = {
+    'site-a': { namespaces: new Set(), items: new Map() },
+    'site-b': { namespaces: new Set(), items: new Map() },
+  };
 
   constructor(kube: Record<Site, KubeClient>, namespaces: readonly string[], lost: ReadonlySet<Site>) {
     [this.#kube, this.#namespaces, this.#lost] = [kube, namespaces, lost];
