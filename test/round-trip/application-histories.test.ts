@@ -1,7 +1,6 @@
 /** The histories and the oracle of test/fuzz/application on a real stack, where no hour passes, no Flux runs, and runs halt only at approvals. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import type { DRPlanExecution } from '../../api/plan/types.js';
 import { KubeError } from '../../kube/error.js';
 import { generateHistory, type History } from '../fuzz/application/events.js';
 import { EXAMPLES } from '../fuzz/application/examples.js';

@@ -202,9 +202,9 @@ export class Sites {
     const views = SITES.map(async (site): Promise<[Site, SiteView]> => {
       const { namespaces, items } = this.#state[site];
       const all = [...items.values()];
-      const counts = all.map(async (item) => {
-        const [{ spec }, scaler] = await this.#read(site, item);
-        const count = spec.replicas ?? Number(spec.suspend !== true);
+      const counts = all.map(async (item: Item) => {
+        const [workload, scaler]: Live[] = await this.#read(site, item);
+        const count: number = workload.spec.replicas ?? Number(workload.spec.suspend !== true);
         if (item.kind !== 'Keda') return [item.name, count] as const;
         const isPaused = scaler.metadata.annotations?.[PAUSE] !== undefined;
         return [item.name, isPaused ? 0 - Math.sign(count) : 1] as const;
