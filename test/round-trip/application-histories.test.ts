@@ -1,7 +1,6 @@
 /** The histories and the oracle of test/fuzz/application on a real stack, where no hour passes, no Flux runs, and runs halt only at approvals. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import type { DRPlanExecution } from '../../api/plan/types.js';
 import { KubeError } from '../../kube/error.js';
 import { generateHistory, type History } from '../fuzz/application/events.js';
 import { EXAMPLES } from '../fuzz/application/examples.js';
@@ -35,11 +34,12 @@ function toInstallation(sites: RelayedSites): Installation {
         if (!(error instanceof KubeError) || error.code >= 500) throw error;
         return { metadata: { name: 'rejected' }, spec, status: { phase: 'Failed', message: error.message } };
       });
-      if (created.metadata.name === 'rejected') return created as DRPlanExecution;
-      const run = await sites.finish(created as DRPlanExecution, halt === 'data' ? halt : halt && 'traffic');
+      if (created.metadata.name === 'rejected') return created;
+      const run = await sites.finish(created, halt === 'data' ? halt : halt && 'traffic');
       await sites.listRuns();
       await poll(async () => {
-        const { move } = (await sites.readApplication()).status;
+        const { move }: { move?: { startTime?: string; running?: boolean } } = (await sites.readApplication())
+          .status;
         const isSeen = Date.parse(move?.startTime ?? '') > Date.parse(run.status.startTime) - 1000;
         return move?.running !== true && (run.status.temporal === undefined || isSeen);
       });

@@ -25,6 +25,11 @@ interface Item {
   startsItself: boolean;
 }
 
+interface Deployed {
+  namespaces: Set<string>;
+  items: Map<string, Item & { tag: number; serial: number }>;
+}
+
 export interface SiteView {
   answers: boolean;
   /** It has both namespaces. */
@@ -87,12 +92,10 @@ export class Sites {
   readonly #kube: Record<Site, KubeClient>;
   readonly #namespaces: readonly string[];
   readonly #lost: ReadonlySet<Site>;
-  readonly #state = Object.fromEntries(
-    SITES.map((site) => [
-      site,
-      { namespaces: new Set<string>(), items: new Map<string, Item & { tag: number; serial: number }>() },
-    ]),
-  );
+  readonly #state: Record<Site, Deployed> = {
+    'site-a': { namespaces: new Set(), items: new Map() },
+    'site-b': { namespaces: new Set(), items: new Map() },
+  };
 
   constructor(kube: Record<Site, KubeClient>, namespaces: readonly string[], lost: ReadonlySet<Site>) {
     [this.#kube, this.#namespaces, this.#lost] = [kube, namespaces, lost];
@@ -199,9 +202,9 @@ export class Sites {
     const views = SITES.map(async (site): Promise<[Site, SiteView]> => {
       const { namespaces, items } = this.#state[site];
       const all = [...items.values()];
-      const counts = all.map(async (item) => {
-        const [{ spec }, scaler] = await this.#read(site, item);
-        const count = spec.replicas ?? Number(spec.suspend !== true);
+      const counts = all.map(async (item: Item) => {
+        const [workload, scaler]: Live[] = await this.#read(site, item);
+        const count: number = workload.spec.replicas ?? Number(workload.spec.suspend !== true);
         if (item.kind !== 'Keda') return [item.name, count] as const;
         const isPaused = scaler.metadata.annotations?.[PAUSE] !== undefined;
         return [item.name, isPaused ? 0 - Math.sign(count) : 1] as const;
