@@ -205,6 +205,11 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
       { web: 0, cache: 0, db: 1, role: 'replica' },
     ];
 
+    // A stray workload at the standby must not make its data the source.
+    await merge(b, workload('Deployment', app, 'web', 0), { spec: { replicas: 1 } });
+    expect((await move('site-a')).status.unaccepted).toContain('PlanNotReady:shop-to-site-a/data/db');
+    await merge(b, workload('Deployment', app, 'web', 0), { spec: { replicas: 0 } });
+
     const planned = expectSuccess(await move('site-b'));
     expect(await readSites()).toEqual([idle, { ...live, record: 'www at site-b' }]);
     expect((await stack.ended(await stack.revert(planned))).status.message).toContain('fail back instead');

@@ -6,7 +6,7 @@ import { checkMove } from './moves.js';
 import { APPLICATION_TYPE } from './names.js';
 import { buildMoveDefinitions } from './plans.js';
 import { checkNamespaceClaim, judgeApplication } from './ready.js';
-import { listNewMoves, recordMove } from './runs.js';
+import { listOverwriteRisks, listNewMoves, recordMove } from './runs.js';
 import { applicationStatusSchema, type DRApplicationStatus as Status } from './schema.js';
 import { recordSurvey } from './survey.js';
 import { validateApplication } from './validate.js';
@@ -396,4 +396,22 @@ describe('the condition Ready', () => {
       undefined,
     ]);
   });
+});
+
+it('asks before a data workflow replaces the data of the active site, except in another attempt [O13.7]', () => {
+  const data = [
+    { name: 'db', covers: [], workflowRef: { name: 'restore' } },
+    { name: 'files', covers: ['PersistentVolumeClaim/files'] },
+  ];
+  const status = { activeSite: 'a', move: { execution: 'first', unfinished: true } };
+  const list = (to: string, unrevertedAttempts = []) =>
+    listOverwriteRisks(
+      { metadata: { name: 'shop' }, spec: { sites: ['a', 'b'], data }, status },
+      { metadata: { name: `shop-to-${to}` }, status: { unrevertedAttempts } },
+      to,
+    );
+  expect(list('a')).toEqual([
+    { entry: 'PlanNotReady:shop-to-a/data/db', refusal: expect.stringContaining('revert execution "first"') },
+  ]);
+  expect([list('b'), list('a', [{ name: 'first' }])]).toEqual([[], []]);
 });

@@ -1,5 +1,6 @@
 /** What the runs of an application's plans mean for its status (O13.6). The functions are pure. */
 import { isTerminalExecution } from '../../core/phase.js';
+import { formatRisk, type Risk } from '../consent.js';
 import { listOpenAttempts } from '../effects/attempts.js';
 import { isSkipAllRevert } from '../effects/skip-all.js';
 import { isCatchUp } from '../runs/owed-steps.js';
@@ -25,6 +26,25 @@ export const isNewPlannedRun = ({ spec }: DRPlanExecution): boolean =>
   spec.operationType === 'Execute' &&
   spec.continueExecutionRef === undefined &&
   (spec.runMode ?? 'Planned') === 'Planned';
+
+/**
+ * The data is at the active site, so a move to that site would have its workflows replace the data with an older copy.
+ * Another attempt of a half-done move only repeats what they have begun (O13.7).
+ */
+export function listOverwriteRisks(application: DRApplication, plan: DRPlan, to: string): Risk[] {
+  const { spec, status } = application;
+  if (status?.activeSite !== to || listOpenAttempts(plan.status?.unrevertedAttempts).length > 0) return [];
+  const instead =
+    status.move?.unfinished === true
+      ? `revert execution "${status.move.execution}"`
+      : 'start and stop the workloads by hand';
+  return (spec.data ?? [])
+    .filter(({ workflowRef }) => workflowRef !== undefined)
+    .map(({ name }) => ({
+      entry: formatRisk('PlanNotReady', `${plan.metadata.name}/data/${name}`),
+      refusal: `the data is at ${to} already, and this move would replace it with that of ${findOtherSite(application, to)}; to keep it, ${instead}`,
+    }));
+}
 
 const timeOf = (time: string | undefined): number => Date.parse(time ?? '') || 0;
 

@@ -7,7 +7,7 @@ import {
   SITE_PARAMETERS,
 } from '../../../api/plan/application/moves.js';
 import { checkNamespaceClaim } from '../../../api/plan/application/ready.js';
-import { isNewPlannedRun } from '../../../api/plan/application/runs.js';
+import { isNewPlannedRun, listOverwriteRisks } from '../../../api/plan/application/runs.js';
 import type { DRApplication } from '../../../api/plan/application/schema.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { isPreview } from '../../../api/plan/runs/links.js';
@@ -119,16 +119,14 @@ export async function awaitMove(
     });
   if (usesRecordedSnapshot(execution)) return undefined;
   throwIfRejected(checkMove(application, to));
-  if (!isPlanned) return undefined;
-  const risks = (application.status?.gaps ?? []).map(({ subject, message }) => ({
+  if (isPlanned) throwIfRejected(checkNamespaceClaim(application, deps.caches.applications.list()));
+  const gaps = (isPlanned ? (application.status?.gaps ?? []) : []).map(({ subject, message }) => ({
     entry: formatRisk('PlanNotReady', `${plan.metadata.name}/${subject}`),
     refusal: message,
   }));
-  throwIfRejected(
-    checkNamespaceClaim(application, deps.caches.applications.list()) ??
-      // A gap may close by itself, so an entry that matches none is no mistake.
-      checkConsent(spec.accept ?? [], risks, () => false),
-  );
+  const risks = [...listOverwriteRisks(application, plan, to), ...gaps];
+  // A gap may close by itself, so an entry that matches none is no mistake.
+  throwIfRejected(checkConsent(spec.accept ?? [], risks, () => false));
   return undefined;
 }
 
