@@ -53,7 +53,9 @@ async function mayWorkerImpersonate(name: string): Promise<boolean> {
 describe('drover init', () => {
   it('prints commands that apply, run and revert the plan', async () => {
     const [, next = ''] = (await succeed('init', dir)).split('Next:\n');
-    const commands = next.split('\n').flatMap((line) => /drover (.*?) -n /.exec(line)?.[1] ?? []);
+    const commands = next
+      .split('\n')
+      .flatMap((line) => /drover (.*)/.exec(line.replace(/ (-n|--data-dir) \S+/g, ''))?.[1] ?? []);
     const [up, apply = [], run = [], revert = []] = commands.map((command) => command.split(' '));
     expect(up).toEqual(['up']);
     await succeed(...apply);

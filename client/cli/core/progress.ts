@@ -18,3 +18,10 @@ export async function withProgress<T>(
     clearInterval(timer);
   }
 }
+
+const MIN_ANNOUNCED_ITEMS = 20;
+
+/** Announces work on many items that never yields, so that no timer could report on it. */
+export function announceIfMany({ note }: Terminal, count: number, text: string): void {
+  if (count >= MIN_ANNOUNCED_ITEMS) note(text);
+}

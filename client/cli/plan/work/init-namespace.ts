@@ -10,7 +10,7 @@ import { NoClusterError } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { findCurrentUser } from '../../core/current-user.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { withProgress } from '../../core/progress.js';
+import { announceIfMany, withProgress } from '../../core/progress.js';
 import {
   listObjectsOf,
   listTexts,
@@ -102,6 +102,7 @@ export async function initFromNamespace(
   for (const { target, draft } of fit)
     placeApplication(directory, target, withApprovers(draft.application, options, user));
   const drafts = fit.map(({ draft }) => draft);
+  announceIfMany(terminal, drafts.length, `deriving the permissions of ${drafts.length} applications`);
   const rbac = placeAccess(
     directory,
     drafts.map(({ application }) => application),

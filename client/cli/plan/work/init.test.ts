@@ -37,7 +37,7 @@ describe('drover init', () => {
   it('quotes the paths in the next commands, and leaves out "up" for a cluster', async () => {
     const target = join(dir, 'my plans');
     const { output } = await drover('init', target, '--context', 'prod');
-    expect(output).toContain(`drover kubectl apply -f '${target}/00-rbac.yaml'`);
+    expect(output).toContain(`drover --context prod kubectl apply -f '${target}/00-rbac.yaml'`);
     expect(output).not.toContain('drover up');
   });
 

@@ -8,7 +8,7 @@ import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { openNamedContext } from '../../core/named-context.js';
-import { withProgress } from '../../core/progress.js';
+import { announceIfMany, withProgress } from '../../core/progress.js';
 import { deriveAccess, deriveCustomGrants } from '../join/access.js';
 import { describeAccount, listAccountObjects } from '../join/account.js';
 import { applyJoin } from '../join/apply.js';
@@ -41,10 +41,10 @@ export async function runJoinCommand(
 ): Promise<number> {
   assertServer(options.server);
   const own = await context.openCluster();
-  const files = readPlanFiles(
-    await readManifestSources(options.file, () => readStdin(process.stdin)),
-    own.namespace,
-  );
+  const sources = await readManifestSources(options.file, () => readStdin(process.stdin));
+  const { length: count } = sources.texts;
+  announceIfMany(context.terminal, count, `deriving the permissions from ${count} files`);
+  const files = readPlanFiles(sources, own.namespace);
   const accesses = deriveAccess(files, name, {
     params: parseParams(options.param ?? []),
     readsSecrets: options.readSecrets,

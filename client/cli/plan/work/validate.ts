@@ -14,6 +14,7 @@ import { readManifestSources, readStdin } from '../manifests/sources.js';
 import { NO_EXTERNAL_OBJECTS } from '../manifests/external-objects.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
+import { announceIfMany } from '../../core/progress.js';
 import type { Style } from '../../core/render/style.js';
 import { truncateToWidth, oneLine } from '../../core/render/text.js';
 
@@ -46,6 +47,7 @@ export async function runValidateCommand(
     );
   }
   const { texts, faults } = await readManifestSources(named, () => readStdin(process.stdin));
+  if (terminal.interactive) announceIfMany(terminal, texts.length, `checking ${texts.length} files`);
   const parsed = texts.map(parseManifests);
   const cluster = options.cluster === true ? await context.openCluster() : undefined;
   const namespace = context.options.namespace ?? cluster?.namespace ?? 'default';
