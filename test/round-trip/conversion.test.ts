@@ -53,7 +53,7 @@ it(
           `$1${stack.namespace}`,
         )
         .replaceAll('alice', user)
-        .replace(/ {4}- # Drover copies no data[^]*?(?=^---)/m, COPY);
+        .replace(/ {4}# Drover copies no data[^]*?(?=^---)/m, COPY);
       await writeFile(join(dir, name), text);
     }
     expect(await readFile(join(dir, '20-data-and-traffic.yaml'), 'utf8')).toContain('# my step');
