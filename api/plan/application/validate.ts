@@ -83,7 +83,13 @@ function checkEntries(spec: DRApplicationSpec): Problem[] {
   for (const [index, { covers, disposable, workflowRef }] of (spec.data ?? []).entries()) {
     problems.push(...checkObjectList(covers, `spec.data[${index}].covers`, spec));
     if (covers.length === 0 && workflowRef === undefined)
-      problems.push(error(`spec.data[${index}].covers`, 'InvalidField', 'is empty; name what holds the data, or set workflowRef'));
+      problems.push(
+        error(
+          `spec.data[${index}].covers`,
+          'InvalidField',
+          'is empty; name what holds the data, or set workflowRef',
+        ),
+      );
     if (disposable === true && workflowRef !== undefined)
       problems.push(
         error(

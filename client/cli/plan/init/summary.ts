@@ -188,7 +188,10 @@ export function listNextCommands(
     : undefined;
   const joins = drafts.flatMap(({ sites }) =>
     sites.map(({ name, context: from }) =>
-      format(`join ${name} --from-context ${quoteShellWord(from)} ${files}${readSecrets ? ' --read-secrets' : ''}`, fallback),
+      format(
+        `join ${name} --from-context ${quoteShellWord(from)} ${files}${readSecrets ? ' --read-secrets' : ''}`,
+        fallback,
+      ),
     ),
   );
   const homes = new Set(drafts.map(({ application }) => application.metadata.namespace ?? fallback));
