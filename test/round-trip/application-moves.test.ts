@@ -1,6 +1,7 @@
 /** Moves of applications with autoscalers, users' workflows, several namespaces, and inside a user's plan. */
 import { afterAll, beforeAll, describe, it, type TestContext } from 'vitest';
 import type { DRPlanExecution } from '../../api/plan/types.js';
+import { EXECUTION_TYPE } from '../../client/shared/executions.js';
 import { keyOf, type KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { drover } from '../support/drover.js';
@@ -26,8 +27,10 @@ afterAll(() => Promise.all(clusters.map((cluster) => cluster.close())));
 
 const merge = (kube: KubeClient, object: KubeObject, patch: object) =>
   kube.patch(keyOf(object), patch, { kind: 'merge' });
-const readBoth = (object: KubeObject) => Promise.all([a, b].map((kube) => kube.get<Live>(keyOf(object))));
-const readStates = (namespace: string) => Promise.all([a, b].map((kube) => readState(kube, namespace)));
+const readBoth = (object: KubeObject): Promise<Live[]> =>
+  Promise.all([a, b].map((kube) => kube.get<Live>(keyOf(object))));
+const readStates = (namespace: string): Promise<Record<string, unknown>[]> =>
+  Promise.all([a, b].map((kube) => readState(kube, namespace)));
 
 /** @param list the objects of a site, by whether it is the active one */
 async function deploy(list: (namespace: string, isActive: boolean) => KubeObject[]): Promise<string> {
@@ -118,6 +121,8 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
     };
     const app = await deploy(listObjects);
     const [rollout, scaledJob, web, consumer] = listObjects(app);
+    const scaleAsKeda = (object: KubeObject, replicas: number) =>
+      b.patch(keyOf(object), { spec: { replicas } }, { kind: 'merge', fieldManager: 'keda' });
     const readCustom = async () => [
       ...(await readBoth(rollout)).map(({ spec }) => spec.replicas),
       ...(await readBoth(scaledJob)).map(({ metadata }) => metadata.annotations?.[PAUSE]),
@@ -126,16 +131,16 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
       async () =>
         (await a.get<{ status: { readyReplicas?: number } }>(keyOf(web))).status.readyReplicas === 2,
     );
-    await createApplication({ namespaces: [app] });
+    await createApplication({ namespaces: [app], traffic: [] });
     await awaitReason('ChecksPassed');
 
     const ending = finish(await stack.execute('shop-to-site-b'));
     await poll(async () => (await readState(b, app)).web === 2);
-    await merge(b, web, { spec: { replicas: 0 } });
+    await scaleAsKeda(web, 0);
     const run = expectSuccess(await ending);
     expect(await readCustom()).toEqual([0, 3, 'true', undefined]);
 
-    await merge(b, consumer, { spec: { replicas: 2 } });
+    await scaleAsKeda(consumer, 2);
     expectSuccess(await stack.ended(await stack.revert(run)));
     expect(await readCustom()).toEqual([3, 0, undefined, 'true']);
     expect(await readStates(app)).toEqual([
@@ -187,7 +192,7 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
       traffic: [{ name: 'www', workflowRef: { name: 'dns' }, params: [{ name: 'host', value: 'www' }] }],
     });
     await awaitReason('ChecksPassed');
-    const readSites = async () => {
+    const readSites = async (): Promise<Record<string, unknown>[]> => {
       const [front, back, maps] = await Promise.all([
         readStates(app),
         readStates(store),
@@ -199,6 +204,11 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
       { web: 2, cache: 1, db: 1, role: 'primary' },
       { web: 0, cache: 0, db: 1, role: 'replica' },
     ];
+
+    // A stray workload at the standby must not make its data the source.
+    await merge(b, workload('Deployment', app, 'web', 0), { spec: { replicas: 1 } });
+    expect((await move('site-a')).status.unaccepted).toContain('PlanNotReady:shop-to-site-a/data/db');
+    await merge(b, workload('Deployment', app, 'web', 0), { spec: { replicas: 0 } });
 
     const planned = expectSuccess(await move('site-b'));
     expect(await readSites()).toEqual([idle, { ...live, record: 'www at site-b' }]);
@@ -226,24 +236,29 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
       await awaitReason('ChecksPassed', name);
     }
     for (const site of ['site-a', 'site-b']) {
-      const actions = names.map((name) => ({
-        name,
-        type: 'Plan',
-        dependsOn: [],
-        plan: { name: `${name}-to-${site}` },
-      }));
-      const reversedBy = [site === 'site-a' ? 'all-to-site-b' : 'all-to-site-a'];
-      await stack.simplePlan(`all-to-${site}`, actions, { plan: { readiness: undefined, reversedBy } });
+      for (const name of names)
+        await stack.workflow(`${name}-${site}`, {
+          actions: [{ name: 'move', type: 'Plan', plan: { name: `${name}-to-${site}` } }],
+        });
+      const workflows = names.map((name) => ({ workflowRef: { name: `${name}-${site}` } }));
+      await stack.plan(`all-to-${site}`, {
+        readiness: undefined,
+        reversedBy: [site === 'site-a' ? 'all-to-site-b' : 'all-to-site-a'],
+        stages: [{ name: 'all', parallel: true, workflows }],
+      });
     }
     const moveAll = async (site: string, runMode: 'Planned' | 'Emergency') => {
       const run = await stack.execute(`all-to-${site}`, { runMode });
-      const approve = (...flags: string[]) =>
-        drover('approve', run.metadata.name, '-n', stack.namespace, ...flags);
-      await poll(async () => {
-        expect((await stack.get(run)).status?.phase).not.toBe('Failed');
-        return (await approve()).err.split('Move the data').length > names.length;
-      });
-      expect(await approve('--yes')).toMatchObject({ code: 0 });
+      await poll(
+        async () =>
+          (await stack.kube.list<DRPlanExecution>(EXECUTION_TYPE, { namespace: stack.namespace })).items,
+        (all) =>
+          all.filter(
+            ({ spec, status }) => spec.planRef !== run.spec.planRef && status?.waitingFor === 'Approval',
+          ).length === names.length,
+      );
+      const { code, err } = await drover('approve', run.metadata.name, '--yes', '-n', stack.namespace);
+      expect(code, err).toBe(0);
       expectSuccess(await stack.ended(run));
     };
     const expectAllAt = async (site: string) => {

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
 import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
@@ -16,6 +15,7 @@ import {
   deploy,
   listWeb,
   readAll,
+  readSpec,
   service,
   sites,
   succeed,
@@ -63,9 +63,6 @@ function listShop(namespace: string, isLive: boolean): object[] {
   ];
 }
 
-const readSpec = async (dir: string, app: string) =>
-  parse(await readFile(join(dir, `30-${app}.yaml`), 'utf8')).spec;
-
 async function defineKind(group: string, kind: string): Promise<void> {
   const plural = `${kind.toLowerCase()}s`;
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
@@ -81,6 +78,17 @@ async function defineKind(group: string, kind: string): Promise<void> {
     await poll(() => kube.list({ apiVersion: `${group}/v1`, kind }).catch(() => undefined));
   }
 }
+
+it('names a Secret that the standby lacks, if its account may list Secrets [O13.4]', async () => {
+  const { app, init, joinSite, protect, ready } = await deploy(listShop);
+  await sites.b.delete({ apiVersion: 'v1', kind: 'Secret', namespace: app, name: 'db' });
+  const gap = `site-b lacks Secret/db, without which ${app}/Deployment/web cannot start`;
+  expect(await protect()).toContain(gap);
+  expect(await ready()).toMatchObject({ code: 0 });
+  expect(await succeed(...init, '--read-secrets')).toMatch(/drover join site-b .* --read-secrets/);
+  await succeed(...joinSite('site-b'), '--read-secrets');
+  expect(await ready()).toMatchObject({ code: 1, out: expect.stringContaining(gap) });
+}, 300_000);
 
 it(
   'fails over without the primary, fences it, fails back and fails over again [O12.15] [O12.16] [O13.10] [S5.66] [S9.1] [S9.20]',
@@ -243,7 +251,7 @@ describe.concurrent('an application that init has written', { timeout: 400_000 }
       },
     ]);
     for (const kube of [sites.a, sites.b]) {
-      const [web] = listWeb(app, kube === sites.a);
+      const web = workload('Deployment', app, 'web', kube === sites.a ? 2 : 0);
       Object.assign(web.metadata.labels, { [`${group}/name`]: 'shop', [`${group}/namespace`]: flux });
       const key = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'web' };
       await kube.patch(key, web, { kind: 'apply', fieldManager: 'kustomize-controller' });

@@ -1,7 +1,7 @@
 /** Two clusters that each test reaches through relays of its own, so that concurrent tests can lose a site. */
 import { isTerminalExecution } from '../../api/core/phase.js';
 import { APPLICATION_TYPE } from '../../api/plan/application/names.js';
-import { SURVEY_INTERVAL_MS } from '../../api/plan/application/ready.js';
+import { judgeApplication, SURVEY_INTERVAL_MS } from '../../api/plan/application/ready.js';
 import type { DRApplication } from '../../api/plan/application/schema.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import { createClient } from '../../client/api/index.js';
@@ -58,14 +58,14 @@ export async function connectSites(clusters: readonly SecondCluster[]) {
     lost,
     listRuns,
     readApplication,
-    async setLost(site: Site, isLost: boolean): Promise<void> {
+    setLost: async (site: Site, isLost: boolean): Promise<void> => {
       if (isLost === lost.has(site)) return;
       lost[isLost ? 'add' : 'delete'](site);
       const relay = relays[SITES.indexOf(site)];
       if (isLost) relay.fail('refused');
       else await relay.restore();
     },
-    async createApplication(spec: object, name = 'shop'): Promise<void> {
+    createApplication: async (spec: object, name = 'shop'): Promise<void> => {
       const approvers = { users: [self.userInfo.username] };
       await stack.create({
         ...APPLICATION_TYPE,
@@ -74,24 +74,30 @@ export async function connectSites(clusters: readonly SecondCluster[]) {
       });
     },
     /** Makes the last survey old enough for the next, and waits for its verdict. */
-    async surveyNow(name = 'shop'): Promise<DRApplication> {
+    surveyNow: async (name = 'shop'): Promise<DRApplication> => {
       await poll(async () => (await readApplication(name)).status?.surveyedAt);
       const since = Date.now();
       const status = { surveyedAt: new Date(since - SURVEY_INTERVAL_MS).toISOString() };
       await kube.patch(keyOf(name), { status }, { kind: 'merge', subresource: 'status' });
-      const { metadata } = await poll(
-        () => readApplication(name),
-        // The bridge uses the API server's clock, of which it knows whole seconds.
-        (now) => Date.parse(now.status.surveyedAt ?? '') > since - 2000,
+      const read = async () => {
+        const plans = await Promise.all(SITES.map((site) => stack.getPlan(`${name}-to-${site}`)));
+        const application = await readApplication(name);
+        return {
+          application,
+          due: judgeApplication(application, { plans, fault: undefined, now: Date.now() }),
+        };
+      };
+      // The bridge uses the API server's clock, of which it knows whole seconds. The verdict follows in a write of its own.
+      const { application } = await poll(
+        read,
+        ({ application: now, due }) =>
+          Date.parse(now.status.surveyedAt ?? '') > since - 2000 &&
+          condition(now, 'Ready')?.reason === due.reason,
       );
-      // The verdict follows in a write of its own, and only if it has changed.
-      return poll(
-        () => readApplication(name),
-        (now) => now.metadata.resourceVersion !== metadata.resourceVersion || Date.now() > since + 4000,
-      );
+      return application;
     },
     /** Approves each Approval, except that it cancels the run in the stage `cancelAt` or a later one. */
-    async finish(created: DRPlanExecution, cancelAt?: 'data' | 'traffic'): Promise<DRPlanExecution> {
+    finish: async (created: DRPlanExecution, cancelAt?: 'data' | 'traffic'): Promise<DRPlanExecution> => {
       const { name } = created.metadata;
       for (let answered: string | undefined; ;) {
         const isHeld = (now: DRPlanExecution) =>
@@ -109,7 +115,7 @@ export async function connectSites(clusters: readonly SecondCluster[]) {
       }
     },
     execute: ({ planRef, ...spec }: DRPlanExecutionSpec) => stack.execute(planRef, spec),
-    async close(): Promise<void> {
+    close: async (): Promise<void> => {
       for (const relay of relays) relay.close();
       await stack.close();
     },

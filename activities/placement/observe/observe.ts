@@ -35,11 +35,7 @@ import { listStoredClaims } from '../stores/stored-claims.js';
 import { workFacts } from './work-facts.js';
 import type { UserPlacement } from '../../../api/placement/placement-rule.js';
 import { needsPeerCopies } from '../../../api/placement/recipe.js';
-import {
-  findFreshRequestTime,
-  isActionDeclared,
-  listAppliedFields,
-} from '../../../api/placement/request-origin.js';
+import { findFreshRequestTime, findMoveOrigins } from '../../../api/placement/request-origin.js';
 import { parseStaleRequest } from '../../../api/placement/requests.js';
 import {
   findUnprotectedClaims,
@@ -303,8 +299,7 @@ function drpcFacts(drpc: DRPlacementControl, now: number): DrpcFacts {
       protectsClaims: primary && (primary.protectedpvcs ?? []).length > 0,
       hasNoData: declaresNoData(drpc) || undefined,
       expendableClaims: listExpendableClaims(drpc),
-      appliedFields: listAppliedFields(drpc),
-      isActionDeclared: isActionDeclared(drpc) || undefined,
+      origins: findMoveOrigins(drpc),
       requestedAt: findFreshRequestTime(drpc, now),
       staleRequest: parseStaleRequest(text(PLACEMENT_ANNOTATIONS.staleRequest)),
       oldCopy: parseOldCopy(text(PLACEMENT_ANNOTATIONS.oldCopy)),

@@ -6,7 +6,7 @@ import { checkMove } from './moves.js';
 import { APPLICATION_TYPE } from './names.js';
 import { buildMoveDefinitions } from './plans.js';
 import { checkNamespaceClaim, judgeApplication } from './ready.js';
-import { listNewMoves, recordMove } from './runs.js';
+import { listOverwriteRisks, listNewMoves, recordMove } from './runs.js';
 import { applicationStatusSchema, type DRApplicationStatus as Status } from './schema.js';
 import { recordSurvey } from './survey.js';
 import { validateApplication } from './validate.js';
@@ -229,6 +229,15 @@ describe('gaps', () => {
     ).toEqual(['OtherImage shop/Deployment/db', 'TwinMissing shop/Deployment/web']);
   });
 
+  it('name what the pods of a healthy workload would lack at the standby [O13.4]', () => {
+    const standby = site('b', { ...IDLE, broken: 0 });
+    const lacks = { 'shop/Deployment/web': ['ConfigMap/web'], 'shop/Deployment/broken': ['Secret/old'] };
+    const reading = { ...standby, survey: { ...standby.survey, lacks } };
+    expect(gapsOf(survey({}, 0, site('a', { ...LIVE, broken: -1 }), reading))).toEqual([
+      'DependencyMissing shop/Deployment/web',
+    ]);
+  });
+
   it('outlast an outage of their site, and are limited [O13.4]', () => {
     const gaps = Array.from({ length: 101 }, (_, n) => ({
       reason: 'UnaccountedPod',
@@ -387,4 +396,22 @@ describe('the condition Ready', () => {
       undefined,
     ]);
   });
+});
+
+it('asks before a data workflow replaces the data of the active site, except in another attempt [O13.7]', () => {
+  const data = [
+    { name: 'db', covers: [], workflowRef: { name: 'restore' } },
+    { name: 'files', covers: ['PersistentVolumeClaim/files'] },
+  ];
+  const status = { activeSite: 'a', move: { execution: 'first', unfinished: true } };
+  const list = (to: string, unrevertedAttempts = []) =>
+    listOverwriteRisks(
+      { metadata: { name: 'shop' }, spec: { sites: ['a', 'b'], data }, status },
+      { metadata: { name: `shop-to-${to}` }, status: { unrevertedAttempts } },
+      to,
+    );
+  expect(list('a')).toEqual([
+    { entry: 'PlanNotReady:shop-to-a/data/db', refusal: expect.stringContaining('revert execution "first"') },
+  ]);
+  expect([list('b'), list('a', [{ name: 'first' }])]).toEqual([[], []]);
 });

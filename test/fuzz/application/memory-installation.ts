@@ -152,8 +152,8 @@ export class MemoryInstallation implements Installation {
       return this.#steps.get(earlier).map((step) => ({ ...step, status: { ...step.status, carriedOver } }));
     }
     return this.#bridge.planOf(run).spec.stages.map(({ name: stage, workflows: [{ workflowRef }] }) => {
-      const [action] = this.#bridge.workflows.find(({ metadata }) => metadata.name === workflowRef.name).spec
-        .actions;
+      const { name }: { name: string } = workflowRef;
+      const [action] = this.#bridge.workflows.find(({ metadata }) => metadata.name === name).spec.actions;
       const site = action.target?.kubeconfigSecretRef.name.includes('from') ? otherThan(to) : to;
       return { stage, action, site, status: { name: action.name, type: action.type, phase: 'Pending' } };
     });
@@ -171,8 +171,7 @@ export class MemoryInstallation implements Installation {
       const { name, type, emergency } = step.action;
       const { phase, reason, effect } = step.status;
       if (phase === 'Succeeded' || (reason === TOLERATED && !repeatActions.includes(name))) continue;
-      const isHalt = halt === step.stage || (halt === 'data' && step.stage === 'traffic');
-      if (isHalt) return { phase: 'Cancelled' };
+      if (halt === step.stage) return { phase: 'Cancelled' };
       const own = { name, type, effect: effect === 'None' ? undefined : effect } as ActionStatus;
       step.status = { name, type, ...(await this.#runStep(step, runMode as Mode, own)) } as ActionStatus;
       if (step.status.phase === 'Succeeded') continue;

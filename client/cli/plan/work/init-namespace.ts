@@ -10,7 +10,7 @@ import { NoClusterError } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { findCurrentUser } from '../../core/current-user.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { withProgress } from '../../core/progress.js';
+import { announceIfMany, withProgress } from '../../core/progress.js';
 import {
   listObjectsOf,
   listTexts,
@@ -43,6 +43,7 @@ export interface InitNamespaceOptions extends ProposalOptions {
   standby?: string;
   exclude?: string[];
   systemNamespace?: string;
+  readSecrets?: boolean;
 }
 
 const CONCURRENT_APPLICATIONS = 4;
@@ -102,6 +103,7 @@ export async function initFromNamespace(
   for (const { target, draft } of fit)
     placeApplication(directory, target, withApprovers(draft.application, options, user));
   const drafts = fit.map(({ draft }) => draft);
+  announceIfMany(terminal, drafts.length, `deriving the permissions of ${drafts.length} applications`);
   const rbac = placeAccess(
     directory,
     drafts.map(({ application }) => application),
@@ -116,9 +118,10 @@ export async function initFromNamespace(
     terminal.out(
       "Next: repeat this command with --context for Drover's cluster, to get the commands that apply the files",
     );
-  else
-    for (const line of ['Next:', ...listNextCommands(context, dir, drafts).map((one) => `  ${one}`)])
-      terminal.out(line);
+  else {
+    const commands = listNextCommands(context, { dir, readSecrets: options.readSecrets === true }, drafts);
+    for (const line of ['Next:', ...commands.map((one) => `  ${one}`)]) terminal.out(line);
+  }
   return leftOut.some(({ kind }) => kind === 'Failed' || (kind === 'Unfit' && selector !== undefined))
     ? EXIT.invalid
     : EXIT.ok;
