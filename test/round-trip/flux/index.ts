@@ -11,7 +11,7 @@ import { simClusterDir } from '../../../local/placement/records.js';
 import { condition, poll } from '../../support/stack.js';
 import type { Sites } from '../support.js';
 import { readFluxCrds, startControllers } from './real.js';
-import { KUSTOMIZATION, startStandIn, type Repository } from './stand-in.js';
+import { KUSTOMIZATION, REQUEST, startStandIn, type Repository } from './stand-in.js';
 
 export const FLUX_DIR = process.env.DROVER_TEST_FLUX_DIR;
 export const FLUX_NAMESPACE = 'flux-system';
@@ -72,9 +72,7 @@ export const installOpenCrds = (kube: KubeClient, types: ObjectType[]) =>
 async function install(kube: KubeClient): Promise<void> {
   const own = FLUX_DIR === undefined ? [openCrd(KUSTOMIZATION)] : await readFluxCrds(FLUX_DIR);
   await installCrds(kube, [...own, openCrd(SCALED_OBJECT), openCrd(DATABASE_TYPE)]);
-  // Concurrent joins would each try to create the second one.
-  for (const name of [FLUX_NAMESPACE, 'drover-access'])
-    await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
+  await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: FLUX_NAMESPACE } });
 }
 
 export type Flux = Awaited<ReturnType<typeof startFlux>>;
@@ -151,9 +149,13 @@ export async function startFlux(sites: Sites) {
         { ...KUSTOMIZATION, namespace: FLUX_NAMESPACE, name },
         `test-${performance.now()}`,
       ];
-      const annotations = { 'reconcile.fluxcd.io/requestedAt': token };
+      const annotations = { [REQUEST]: token };
       await clients[site].patch(key, { metadata: { annotations } }, { kind: 'merge' });
-      await poll(async () => (await clients[site].get<Live>(key)).status?.lastHandledReconcileAt === token);
+      // A step of Drover may replace the request with a later one.
+      await poll(
+        () => clients[site].get<Live>(key),
+        ({ metadata, status }) => status?.lastHandledReconcileAt === metadata.annotations[REQUEST],
+      );
     },
     async close() {
       await Promise.all([...SITE_NAMES.map(stop), host.close()]);

@@ -11,7 +11,7 @@ import type { KubeObject } from '../../../kube/object.js';
 
 const GROUP = 'kustomize.toolkit.fluxcd.io';
 export const KUSTOMIZATION = { apiVersion: `${GROUP}/v1`, kind: 'Kustomization' };
-const REQUEST = 'reconcile.fluxcd.io/requestedAt';
+export const REQUEST = 'reconcile.fluxcd.io/requestedAt';
 
 export interface Repository {
   revision: number;
