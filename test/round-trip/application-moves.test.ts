@@ -104,7 +104,11 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
       const scaler = (name: string, spec = {}) =>
         custom('ScaledObject', ns, name, { scaleTargetRef: { name }, ...spec }, annotations);
       return [
-        custom('Rollout', ns, 'front', { replicas: isActive ? 3 : 0 }),
+        // The revert waits for this count, which no controller reports here.
+        {
+          ...custom('Rollout', ns, 'front', { replicas: isActive ? 3 : 0 }),
+          status: { HPAReplicas: isActive ? 3 : 0 },
+        },
         custom('ScaledJob', ns, 'orders', {}, annotations),
         // At the new site, KEDA acts before a pod is ready.
         workload(

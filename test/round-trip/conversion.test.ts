@@ -3,6 +3,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readGeneratedFiles } from '../../client/cli/testing/generated-files.js';
+import { poll } from '../support/stack.js';
 import { CLAIM_SPEC, deploy, readSpec, service, sites, succeed, useSites } from './protected.js';
 import { cronJob, workload } from './support.js';
 
@@ -58,7 +59,7 @@ it(
     }
     expect(await readFile(join(dir, '20-data-and-traffic.yaml'), 'utf8')).toContain('# my step');
     await apply();
-    await stack.until(await stack.getPlan(away), ({ status }) => status?.phase === 'Ready');
+    await poll(async () => (await stack.getPlan(away)).status?.phase === 'Ready');
     const moved = await run(away);
     expect(await readStates()).toEqual([STOPPED, RUNNING]);
 
