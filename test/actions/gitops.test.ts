@@ -68,7 +68,10 @@ describe.concurrent('a hand-written plan [S19.8]', () => {
     expect(status, status.message).toMatchObject(
       refusal === undefined
         ? { phase: 'Succeeded' }
-        : { reason: 'PlanNotReady', message: expect.stringContaining(refusal) },
+        : {
+            unaccepted: [expect.stringMatching(/^PlanNotReady:/)],
+            message: expect.stringContaining(refusal),
+          },
     );
   });
 });

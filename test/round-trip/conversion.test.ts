@@ -17,6 +17,7 @@ const COPY = ['from', 'to']
   .map(
     (side) => `    - name: ${side}-is-stopped # my step
       type: Wait
+      when: runMode != "Emergency"
       timeout: 5s
       target: { kubeconfigSecretRef: { name: '{{ .params.${side} }}' } }
       wait: { for: { apiVersion: apps/v1, kind: StatefulSet, namespace: shop, name: db }, condition: 'object.spec.replicas == 0' }
