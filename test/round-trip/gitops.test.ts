@@ -387,10 +387,11 @@ describe.concurrent('a move', TIMEOUT, () => {
       metadata: { namespace: app, name: 'web', annotations },
       spec: { scaleTargetRef: { name: 'web' }, minReplicaCount: 1 },
     });
-    const PARKED = 'autoscaling.keda.sh/paused-replicas';
+    const PAUSE = 'autoscaling.keda.sh/paused';
+    let parked: object = { [`${PAUSE}-replicas`]: '0' };
     const one = await deploy({
       render: (app, site, release) => {
-        const object = scaler(app, site === 'site-b' ? { [PARKED]: '0' } : {});
+        const object = scaler(app, site === 'site-b' ? parked : {});
         return [
           uncounted(app, release),
           { ...object, spec: { ...object.spec, maxReplicaCount: release + 5 } },
@@ -398,7 +399,13 @@ describe.concurrent('a move', TIMEOUT, () => {
       },
     });
     await park(one);
-    expect(condition(await one.awaitReason('HasGaps'), 'Ready').message).toContain('paused-replicas');
+    expect(condition(await one.awaitReason('HasGaps'), 'Ready').message).toContain(
+      'paused-replicas out of Git',
+    );
+    parked = { [PAUSE]: 'true' };
+    await one.release(1);
+    await poll(async () => (await sites.b.get<Live>(keyOf(scaler(one.app)))).metadata.annotations[PAUSE]);
+    await park(one);
     await one.commitSyncer(await one.readLines('site-b'));
     await poll(async () => (await sites.b.get<Live>(one.syncerKey())).spec.ignore);
     await one.run('site-b');
@@ -408,6 +415,8 @@ describe.concurrent('a move', TIMEOUT, () => {
       () => sites.b.get<Live>(keyOf(scaler(one.app))),
       ({ spec }: Live) => spec.maxReplicaCount === 7,
     );
-    expect(live.metadata.annotations).not.toHaveProperty([PARKED]);
+    expect(Object.entries(live.metadata.annotations).filter(([key]) => key.startsWith(PAUSE))).toEqual([
+      [PAUSE, 'false'],
+    ]);
   });
 });

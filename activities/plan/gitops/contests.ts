@@ -14,6 +14,8 @@ export interface Field {
   /** As the cluster has it, with its managedFields. */
   object: KubeObject;
   path: FieldPath;
+  /** The step removes this entry of a map of strings, such as an annotation. */
+  isRemoved?: boolean;
 }
 
 export interface Contest {
@@ -24,6 +26,7 @@ export interface Contest {
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 /** The built-in maps that are owned as a whole. */
 const ATOMIC_MAPS = ['selector', 'nodeSelector'];
+const STRING_MAPS = ['annotations', 'labels', 'data'];
 
 const indexOfItem = (list: unknown[], name: string): number =>
   list.findIndex((item) => getOwn(item, 'name') === name);
@@ -58,7 +61,11 @@ export function listChangedFields(
   if (operation === 'Create' || operation === 'Delete' || subresource === 'status') return [];
   return listManifestFields(object, { keepsListItems: operation !== 'Patch' || patchType === 'strategic' })
     .filter((path) => !isDeepStrictEqual(readField(object, path) ?? undefined, readField(live, path)))
-    .map((path) => ({ object: live, path }));
+    .map((path) => ({
+      object: live,
+      path,
+      ...(readField(object, path) === null && STRING_MAPS.includes(path.at(-2) ?? '') && { isRemoved: true }),
+    }));
 }
 
 function isInFieldSet(fieldSet: unknown, { object, path }: Field): boolean {
@@ -111,7 +118,7 @@ export async function findContests(
     for (const syncer of syncers[index] ?? []) {
       if (gitOps?.uncontested?.includes(syncer.id) === true) continue;
       if (!isDeclared(syncer, field) && wasDeclared?.(syncer, field) !== true) continue;
-      if (isVisible(syncer) && isIgnored(syncer, field.object, toIndexedPath(field))) continue;
+      if (isVisible(syncer) && isIgnored(syncer, { ...field, path: toIndexedPath(field) })) continue;
       const contest = contests.get(syncer.id) ?? { syncer, fields: [] };
       contests.set(syncer.id, contest);
       contest.fields.push(field);

@@ -57,7 +57,7 @@ function toSuspendedGap(syncer: VisibleSyncer, contest: Contest | undefined): Ga
     /fluxcd\.io\/|^argoproj\.io\//.test(child.apiVersion ?? '') &&
     path.join() === findSuspension(child.kind ?? '').path.join();
   const recorded = listRecordedFields(syncer);
-  const open = recorded.filter((field) => !isOfChild(field) && !isIgnored(syncer, field.object, field.path));
+  const open = recorded.filter((field) => !isOfChild(field) && !isIgnored(syncer, field));
   const own = {
     syncer,
     fields: [

@@ -38,11 +38,10 @@ export function readList<Item>(object: unknown, ...path: string[]): Item[] {
 export const listSyncOptions = (application: KubeObject): string[] =>
   readList(application, 'spec', 'syncPolicy', 'syncOptions');
 
-/** @param path has the index of a list item, as a JSON pointer does */
+/** The path has the index of a list item, as a JSON pointer does. */
 export function isIgnored(
   { kind, object: syncer }: VisibleSyncer,
-  object: KubeObject,
-  path: FieldPath,
+  { object, path, isRemoved }: { object: KubeObject; path: FieldPath; isRemoved?: boolean },
 ): boolean {
   const covers = (outer: FieldPath | undefined): boolean =>
     outer !== undefined && outer.length > 0 && isWithinField(path, outer);
@@ -50,8 +49,10 @@ export function isIgnored(
     [...jsonPointers.map(splitPointer), ...jqPathExpressions.map(parseJqPath)].some(covers);
   switch (kind) {
     case 'Kustomization':
+      if (isLeftAloneByFlux(object)) return true;
+      // Flux copies the cluster's value of an ignored field, so its next apply brings a removed one back, empty.
       return (
-        isLeftAloneByFlux(object) ||
+        isRemoved !== true &&
         readList<FluxRule>(syncer, 'spec', 'ignore').some(
           ({ paths = [], target }) =>
             paths.map(splitPointer).some(covers) && matchesFluxTarget(target, object),

@@ -4,7 +4,7 @@ import { groupOf } from '../../../api/plan/effects/targets.js';
 import { joinPointer } from '../../../api/core/documents/json-pointer.js';
 import { formatField, toIndexedPath, type Contest, type Field } from './contests.js';
 import { listSyncOptions, RESPECT_OPTION } from './ignore-rules.js';
-import { isVisible } from './syncers.js';
+import { isVisible, type Syncer } from './syncers.js';
 
 const MAX_NAMED = 3;
 /** A rule for one of these names no object, so that it also covers the workloads of later releases. */
@@ -32,9 +32,12 @@ function groupByTarget(fields: readonly Field[]): [target: string[], pointers: s
     .map((target) => [target.split('\n'), `[${[...(groups.get(target) ?? [])].sort().join(', ')}]`]);
 }
 
+const canIgnore = ({ kind }: Syncer, { isRemoved }: Field): boolean =>
+  kind !== 'Kustomization' || isRemoved !== true;
+
 /** YAML to merge into the syncer's manifest. Undefined if it has no rules that could help. */
 export function renderGitLines({ syncer, fields }: Contest): string | undefined {
-  const groups = groupByTarget(fields);
+  const groups = groupByTarget(fields.filter((field) => canIgnore(syncer, field)));
   if (groups.length === 0) return undefined;
   if (syncer.kind === 'Kustomization')
     return [
@@ -62,12 +65,15 @@ export const describeContest = ({ syncer, fields }: Contest): string =>
   `${syncer.id} declares ${formatTruncatedList(fields.map(formatField), MAX_NAMED)}`;
 
 /** The fix, for an application. */
-export function adviseOnContest({ syncer }: Contest): string {
+export function adviseOnContest({ syncer, fields }: Contest): string {
   const { id, kind } = syncer;
   const statement = `add ${id} to spec.gitOps.uncontested`;
   if (kind === 'HelmRelease')
     return `an upgrade applies that whatever drift detection ignores, so take the value from a ConfigMap with valuesFrom, and name that in spec.switch; if the chart does not set it, ${statement}`;
   if (kind === 'FieldManager') return `set spec.switch, or have that tool ignore the fields and ${statement}`;
+  const removed = fields.find((field) => !canIgnore(syncer, field))?.path.at(-1);
+  if (removed !== undefined)
+    return `Flux cannot ignore a field that a move removes, so take ${removed} out of Git${removed.endsWith('/paused-replicas') ? ', and declare autoscaling.keda.sh/paused: "true" instead' : ''}`;
   const fix = 'add the lines that "drover ready" prints to Git, or set spec.switch';
   return isVisible(syncer)
     ? fix

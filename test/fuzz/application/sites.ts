@@ -141,7 +141,7 @@ export class Sites {
       for (const item of this.#state[site].items.values()) {
         if (item.kind !== 'Keda') continue;
         const [workload, scaler] = await this.#read(site, item);
-        if (scaler.metadata.annotations?.[PAUSE] !== undefined || workload.spec.replicas === this.demand)
+        if (scaler.metadata.annotations?.[PAUSE] === 'true' || workload.spec.replicas === this.demand)
           continue;
         const options = { kind: 'merge', fieldManager: 'keda', subresource: 'scale' } as const;
         await this.#kube[site].patch(keyOf(workload), { spec: { replicas: this.demand } }, options);
@@ -206,7 +206,7 @@ export class Sites {
         const [workload, scaler]: Live[] = await this.#read(site, item);
         const count: number = workload.spec.replicas ?? Number(workload.spec.suspend !== true);
         if (item.kind !== 'Keda') return [item.name, count] as const;
-        const isPaused = scaler.metadata.annotations?.[PAUSE] !== undefined;
+        const isPaused = scaler.metadata.annotations?.[PAUSE] === 'true';
         return [item.name, isPaused ? 0 - Math.sign(count) : 1] as const;
       });
       const isWhole = namespaces.size === this.#namespaces.length;

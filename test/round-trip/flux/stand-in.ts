@@ -36,7 +36,7 @@ function adoptLiveValue(object: KubeObject, live: KubeObject, pointer: string): 
     .map((name) => name.replaceAll('~1', '/'));
   const last = path.pop();
   const [wanted, found] = [object, live].map((root) => path.reduce<unknown>(getOwn, root));
-  if (isObject(wanted) && last in wanted) wanted[last] = getOwn(found, last);
+  if (isObject(wanted) && last in wanted) wanted[last] = getOwn(found, last) ?? null;
 }
 
 async function apply(

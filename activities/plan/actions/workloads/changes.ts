@@ -93,6 +93,13 @@ function pause(object: KubeObject, group: Change['group']): Change {
   );
 }
 
+/** Flux would bring back a removed annotation that it ignores with an empty value, which pauses KEDA again. */
+function resume(object: KubeObject, group: Change['group']): Change {
+  const { labels = {}, annotations = {} } = object.metadata;
+  const keepsKey = 'kustomize.toolkit.fluxcd.io/name' in labels && KEDA_PAUSE in annotations;
+  return annotate(object, group, { [KEDA_PAUSE]: keepsKey ? 'false' : null, [KEDA_PAUSE_AT]: null });
+}
+
 /** The order of the records, which an undo reverses. */
 function sortByGroup(changes: readonly Change[], order: readonly Change['group'][]): Change[] {
   return order.flatMap((group) =>
@@ -121,7 +128,7 @@ export function planResume({ object, group, task }: Change, replicas: number): C
       ? scaleTo({ object, replicas: current }, Math.max(current, replicas))
       : isOfType(object, CRON_JOB)
         ? suspend(object, false)
-        : annotate(object, group, { [KEDA_PAUSE]: null, [KEDA_PAUSE_AT]: null });
+        : resume(object, group);
   return change.isNeeded ? [change] : [];
 }
 
@@ -179,7 +186,7 @@ function startsUnknown(
 function resumeAutoscaler(object: KubeObject, group: Change['group'], context: StartContext): Change[] {
   const entry = findEntry(context.inventory?.autoscalers, object);
   if (entry === undefined && isPaused(object) && !startsUnknown(object, context)) return [];
-  if (entry?.paused !== true) return [annotate(object, group, { [KEDA_PAUSE]: null, [KEDA_PAUSE_AT]: null })];
+  if (entry?.paused !== true) return [resume(object, group)];
   // It stays paused, but must not hold its workload at another count than the old site did.
   return readPausedReplicas(object) === undefined
     ? []

@@ -21,10 +21,10 @@ const combine = (objects: readonly KubeObject[], paths: readonly FieldPath[]): F
 export const listWorkloadFields = ({ workloads, cronJobs, scaledObjects, scaledJobs }: Site): Field[] => [
   ...workloads.map(({ object }) => ({ object, path: ['spec', 'replicas'] })),
   ...combine(cronJobs, [['spec', 'suspend']]),
-  ...combine(
-    [...scaledObjects, ...scaledJobs],
-    [KEDA_PAUSE, KEDA_PAUSE_AT].map((name) => ['metadata', 'annotations', name]),
-  ),
+  ...[...scaledObjects, ...scaledJobs].flatMap((object) => [
+    { object, path: ['metadata', 'annotations', KEDA_PAUSE] },
+    { object, path: ['metadata', 'annotations', KEDA_PAUSE_AT], isRemoved: true },
+  ]),
 ];
 
 export const describeUnusableSwitch = ({ kind, namespace, name }: Switch): string =>
