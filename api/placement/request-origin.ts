@@ -2,18 +2,12 @@
 import { isObject, parseJson } from '../core/json.js';
 import { isFreshRequestTime } from '../core/request-age.js';
 import { PLACEMENT_ANNOTATIONS } from './names.js';
+import type { MoveOrigins } from './requests.js';
 import type { DRPlacementControl } from './types.js';
 
 type FieldOwner = NonNullable<DRPlacementControl['metadata']['managedFields']>[number];
 
 const MOVE_FIELDS = ['action', 'failoverCluster', 'preferredCluster', 'dryRun'] as const;
-
-/**
- * Where the value of a field comes from. A field without an entry was set directly, as by a patch or the CLI.
- * - `Manifest`: a manifest that requests a move.
- * - `Leftover`: a manifest without an action, which cannot mean to request one.
- */
-export type MoveOrigins = Partial<Record<(typeof MOVE_FIELDS)[number], 'Manifest' | 'Leftover'>>;
 
 /** Clients that write a whole manifest without a server-side apply. */
 const MANIFEST_WRITERS =

@@ -80,3 +80,12 @@ export function parseStaleRequest(text = ''): StaleRequest | undefined {
     ? (value as unknown as StaleRequest)
     : undefined;
 }
+
+/**
+ * Where the value of a field comes from. A field without an entry was set directly, as by a patch or the CLI.
+ * - `Manifest`: a manifest that requests a move.
+ * - `Leftover`: a manifest without an action, which cannot mean to request one.
+ */
+export type MoveOrigins = Partial<
+  Record<'action' | 'failoverCluster' | 'preferredCluster' | 'dryRun', 'Manifest' | 'Leftover'>
+>;

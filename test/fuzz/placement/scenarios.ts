@@ -1,6 +1,5 @@
 /** The actions that tests interrupt before each effect, and their expected end states. */
-import type { MoveOrigins } from '../../../api/placement/request-origin.js';
-import type { PlacementStepRequest } from '../../../api/placement/requests.js';
+import type { MoveOrigins, PlacementStepRequest } from '../../../api/placement/requests.js';
 import type { PlacementDesired } from '../../../workflows/placement/contract.js';
 import { createPlacementDriver, type PlacementDriver } from './driver.js';
 import { CLUSTERS, createPlacementWorld, type ModelClusterName, type PlacementWorld } from './world.js';

@@ -121,7 +121,7 @@ function buildWrappers({ kubectl, temporal, helm }: Machine): Record<string, str
   const real = (name: string): string =>
     `PATH=$(printf %s "$PATH" | tr ${delimiter} '\\n' | grep -v /.programs$ | paste -sd ${delimiter} -) exec ${name} "$@"`;
   return {
-    drover: `case "$1" in up|run|drill|clean-up|revert|cancel|approve|continue|skip|takeover|join|check|uninstall) set -- "$@" --yes ;; esac
+    drover: `case "$1" in up|run|failover|drill|clean-up|revert|cancel|approve|continue|skip|takeover|join|check|uninstall) set -- "$@" --yes ;; esac
 exec '${process.execPath}' '${resolve('bin/drover.js')}' "$@"`,
     npx: `if [ "$1" = drover ]; then shift; exec drover "$@"; fi\n${real('npx')}`,
     // node_modules is already linked, so `npm ci` is skipped.

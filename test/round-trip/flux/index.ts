@@ -154,7 +154,7 @@ export async function startFlux(sites: Sites) {
       // A step of Drover may replace the request with a later one.
       await poll(
         () => clients[site].get<Live>(key),
-        ({ metadata, status }) => status?.lastHandledReconcileAt === metadata.annotations[REQUEST],
+        ({ metadata, status }: Live) => status?.lastHandledReconcileAt === metadata.annotations[REQUEST],
       );
     },
     async close() {

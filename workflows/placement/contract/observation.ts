@@ -2,8 +2,7 @@
 import type { AwaitedClaims } from '../../../api/placement/awaited-claims.js';
 import type { PlacementAction, WriteToken } from '../contract.js';
 import type { WarningCode } from '../../../api/core/warning.js';
-import type { MoveOrigins } from '../../../api/placement/request-origin.js';
-import type { StaleRequest } from '../../../api/placement/requests.js';
+import type { MoveOrigins, StaleRequest } from '../../../api/placement/requests.js';
 import type { OldCopy } from '../../../api/placement/peer-copy.js';
 
 export interface PlacementObservation {

@@ -9,12 +9,8 @@ import { describeUnprotectedClaims, foundVrgOf, vrgWorkOf } from '../facts.js';
 import { clusterForRole, isSkipped, OK } from './checks.js';
 import type { PlacementCheckContext, PlacementCheckResult } from './checks.js';
 
-function isGivenUp(context: PlacementCheckContext, step: 'F8' | 'F9'): boolean {
-  const { loss, used, generation } = context.plan.record;
-  if (loss === 'Accepted' || isSkipped(context, step)) return true;
-  // In the plans of release 0.4.0, which lack `used`, only a skip releases F9.
-  return isLossAccepted(context.state, generation) && (step === 'F8' || used !== undefined);
-}
+const isGivenUp = ({ state, plan: { record } }: PlacementCheckContext): boolean =>
+  record.loss === 'Accepted' || isLossAccepted(state, record.generation);
 
 /** F8, if the target started from an incomplete or old copy. */
 export function checkWholeCopyIsSpare(context: PlacementCheckContext): PlacementCheckResult {
@@ -23,7 +19,7 @@ export function checkWholeCopyIsSpare(context: PlacementCheckContext): Placement
   // A new epoch may have forgotten the acceptance, but the manifest shows it.
   const { replicationState, action } = vrgWorkOf(obs, old) ?? {};
   const isDemoted = replicationState === 'secondary' && action === 'Failover';
-  if (isDemoted || isGivenUp(context, 'F8') || hadSyncedBeforePlan(context)) return OK;
+  if (isDemoted || isSkipped(context, 'F8') || isGivenUp(context) || hadSyncedBeforePlan(context)) return OK;
   const unprotected = plan.record.copy?.unprotected?.join(', ');
   const claims = unprotected === undefined ? '' : `; it also has the unprotected claims ${unprotected}`;
   const atStake = hasDiverged(plan.record) ? 'writes that only it has' : 'the only whole copy';
@@ -34,9 +30,11 @@ export function checkWholeCopyIsSpare(context: PlacementCheckContext): Placement
 /** F9. A label that is added later protects only the target's new volume, so it changes nothing that was recorded. */
 export function checkClaimsAreSpare(context: PlacementCheckContext): PlacementCheckResult {
   const { plan, obs } = context;
-  const { target, copy } = plan.record;
+  const { target, copy, used } = plan.record;
   const old = clusterForRole(plan, 'old');
-  if (!obs.hub.decision.retained.includes(old) || isGivenUp(context, 'F9')) return OK;
+  if (!obs.hub.decision.retained.includes(old) || isSkipped(context, 'F9')) return OK;
+  // In the plans of release 0.4.0, which lack `used`, only a skip ends this wait.
+  if (used !== undefined && isGivenUp(context)) return OK;
   const seen =
     copy !== undefined && keepsUnprotectedClaims(plan.record)
       ? describePeerCopy(withoutAge(copy))
