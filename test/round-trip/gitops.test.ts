@@ -208,6 +208,44 @@ it(
   },
 );
 
+it(
+  'has Git deploy a standby that has nothing, and stops the site that returns [S9.21] [S19.7]',
+  TIMEOUT,
+  async () => {
+    const own = (app: string, site: SiteName) =>
+      kustomization(`${app}-web`, `${app}/${site === 'site-a' ? 'on' : 'off'}`);
+    const marker = (app: string, name: string) => ({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { namespace: app, name },
+    });
+    const one = await deploy({
+      render(app) {
+        void flux.commit({
+          [`${app}/on`]: [deployment(app, 'web', 1, 2)],
+          [`${app}/off`]: [marker(app, 'off')],
+        });
+        return [marker(app, 'base')];
+      },
+      local: (app, site) => [own(app, site)],
+      spec: (app) => ({
+        gitOps: { syncers: [`${FLUX_NAMESPACE}/Kustomization/${app}-web`] },
+        switch: {
+          ...keyOf(own(app, 'site-a')),
+          field: '/spec/path',
+          active: `./${app}/on`,
+          standby: `./${app}/off`,
+        },
+      }),
+    });
+    await one.expectSites({ 'site-a': 'web:1×2', 'site-b': '' });
+    await one.awaitReason('ChecksPassed');
+    await withoutSiteA(() => one.run('site-b', EMERGENCY));
+    await one.expectSites({ 'site-b': 'web:1×2' });
+    expect((await one.awaitReason('ChecksPassed')).status.activeSite).toBe('site-b');
+  },
+);
+
 describe.concurrent('a move', TIMEOUT, () => {
   const database = (app: string, primary: string) => ({
     apiVersion: 'postgresql.cnpg.io/v1',
@@ -327,39 +365,6 @@ describe.concurrent('a move', TIMEOUT, () => {
     await one.run('site-b', EMERGENCY);
     await one.expectSites({ 'site-a': 'mail:1×0 web:1×0', 'site-b': 'mail:1×1 web:1×2' });
     for (const site of SITE_NAMES) expect(await one.listSuspended(site)).toEqual([one.app]);
-  });
-
-  it('has Git deploy a standby that has nothing [S19.7]', async ({ expect }) => {
-    const own = (app: string, site: SiteName) =>
-      kustomization(`${app}-web`, `${app}/${site === 'site-a' ? 'on' : 'off'}`);
-    const marker = (app: string, name: string) => ({
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      metadata: { namespace: app, name },
-    });
-    const one = await deploy({
-      render(app) {
-        void flux.commit({
-          [`${app}/on`]: [deployment(app, 'web', 1, 2)],
-          [`${app}/off`]: [marker(app, 'off')],
-        });
-        return [marker(app, 'base')];
-      },
-      local: (app, site) => [own(app, site)],
-      spec: (app) => ({
-        gitOps: { syncers: [`${FLUX_NAMESPACE}/Kustomization/${app}-web`] },
-        switch: {
-          ...keyOf(own(app, 'site-a')),
-          field: '/spec/path',
-          active: `./${app}/on`,
-          standby: `./${app}/off`,
-        },
-      }),
-    });
-    await one.expectSites({ 'site-a': 'web:1×2', 'site-b': '' });
-    await one.run('site-b');
-    await one.expectSites({ 'site-b': 'web:1×2' });
-    expect((await one.awaitReason('ChecksPassed')).status.activeSite).toBe('site-b');
   });
 
   it('is refused if the syncer of its destination is suspended, but not if that of its source is [S19.4]', async ({

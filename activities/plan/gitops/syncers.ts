@@ -207,5 +207,5 @@ export function readAppliedRevision(syncer: Syncer, { metadata }: KubeObject): s
     return metadata.managedFields?.find(({ manager }) => manager === syncer.manager)?.time ?? '';
   const { lastAppliedRevision, observedGeneration, history, operationState } = statusOf(syncer);
   if (syncer.kind === 'Kustomization') return `${lastAppliedRevision?.slice(-12)}/${observedGeneration}`;
-  return String(syncer.kind === 'HelmRelease' ? history?.[0]?.version : operationState?.finishedAt);
+  return String((syncer.kind === 'HelmRelease' ? history?.[0]?.version : operationState?.finishedAt) ?? '');
 }

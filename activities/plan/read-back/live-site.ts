@@ -46,7 +46,9 @@ export function compareWithLive(
     const isScaled = comparison.result === 'Changed' && isOnlyScaled(write, live);
     if (index === last && requested === 0 && comparison.result === 'Holds')
       return { ...comparison, shows: 'stoppedWorkload' };
-    if (index !== last || requested === 0 || !(isScaled || comparison.result === 'Holds'))
+    // Git may have deployed the workload for the switch, so that the step found it running and changed nothing.
+    const isSwitchedOn = comparison.result === 'Ignored' && write.action.workloads?.switch !== undefined;
+    if (index !== last || requested === 0 || !(isScaled || isSwitchedOn || comparison.result === 'Holds'))
       return isScaled ? { result: 'Ignored' } : comparison;
     if (replicasOf(live.scale ?? live.object) === 0) return { result: 'Ignored' };
     const { holds, why } = evaluateReadiness(live.object, { ignoreGeneration: true, expectsStatus: true });
