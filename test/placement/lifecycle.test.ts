@@ -268,7 +268,17 @@ it(
 
     expect(await doomed.waitForCondition('Stuck', 'ClusterUnreachable')).toContain('placement abandon app');
     expect(
-      await droverIn(env.dataDir, 'placement', 'abandon', 'app', 'east', '--yes', '-n', doomed.namespace),
+      await droverIn(
+        env.dataDir,
+        'placement',
+        'abandon',
+        'app',
+        'east',
+        '--accept-loss',
+        '--yes',
+        '-n',
+        doomed.namespace,
+      ),
     ).toMatchObject({ code: 0, err: expect.stringContaining('accepted') });
     await doomed.waitUntilDeleted();
     expect((await droverIn(env.dataDir, 'status')).out).toMatch(/degraded[^]*east: agents +died/);
