@@ -105,6 +105,15 @@ describe.each<[string, Partial<PlacementWorld>]>([
     await expectEndOn(driver, 'west');
   });
 
+  it('keeps the only copy after a skip of F1, until F9 is skipped too', async () => {
+    const driver = await failOver(change);
+    sendRequest(driver, { verb: 'skip', plan: driver.placement.state.plan, step: 'F1' });
+    await reconcileFor(driver);
+    expect([stuckOf(driver), driver.world.decision.retained]).toEqual(['F9 NoClaimsProtected', ['east']]);
+    sendRequest(driver, { verb: 'skip', plan: driver.placement.state.plan, step: 'F9' });
+    await expectEndOn(driver, 'west');
+  });
+
   it('ends on the target once the loss is accepted, without a label', async () => {
     const driver = await failOver(change, true);
     driver.world.clusters.east.alive = true;

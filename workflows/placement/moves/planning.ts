@@ -17,7 +17,12 @@ import { goDuration } from '../status/waits.js';
 import { isFailoverSkipped } from '../requests/request-gates.js';
 import { cleanupClusterOf } from '../../../api/placement/situation.js';
 import { addUnprotectedClaims, findCopyOrigin, isCopySkipped } from '../requests/copy-gate.js';
-import { describePeerCopy, type PeerCopy, lacksData } from '../../../api/placement/peer-copy.js';
+import {
+  describePeerCopy,
+  type PeerCopy,
+  lacksData,
+  lacksWholeClaims,
+} from '../../../api/placement/peer-copy.js';
 import { targetCopyOf } from '../../../api/placement/recorded-copy.js';
 import { warningEvent } from '../../../api/core/warning.js';
 import { recordUsedRequests } from '../requests/used-requests.js';
@@ -108,7 +113,9 @@ function findLossState(
 ): RecordedPlan['loss'] {
   if (copy?.cluster !== to || !lacksData(copy) || !effects.isPatched('placement-holds-known-loss'))
     return undefined;
-  return state.lossAcceptedFor === generation || isCopySkipped(state, generation) ? 'Accepted' : 'Pending';
+  // A skip of F1 lets the failover start, but gives up no claim that only the source has.
+  const isSkipped = isCopySkipped(state, generation) && !lacksWholeClaims(copy);
+  return state.lossAcceptedFor === generation || isSkipped ? 'Accepted' : 'Pending';
 }
 
 const precedesDeletion = ({ effects }: PlacementContext): boolean =>

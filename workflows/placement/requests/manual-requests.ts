@@ -1,6 +1,6 @@
 /** Handles manual requests to a placement: retry, skip, abandon and accepted losses (P11.3, P12.3, P27.4). */
 import { outlineOf, REQUEST_GATES } from '../../../api/placement/steps.js';
-import { isDeclaredLoss } from '../../../api/placement/peer-copy.js';
+import { isDeclaredLoss, lacksWholeClaims } from '../../../api/placement/peer-copy.js';
 import { formatAbandonWithLoss } from '../../../api/placement/requests.js';
 import type { PlacementResolveRequest } from '../contract.js';
 import { clearWait, recordPlacementAnnotations, queuePlacementEvent } from '../context.js';
@@ -50,7 +50,10 @@ export async function recordAcceptedLoss(placement: PlacementContext): Promise<v
   const { state, obs } = placement;
   const { running } = state;
   if (running?.record.loss !== 'Pending') return;
-  const isSkipped = running.skipped.some((step) => outlineOf(step).cleansOldPrimary !== undefined);
+  // The demotion leaves the unprotected claims alone, so its skip does not give them up.
+  const isSkipped = running.skipped
+    .map((step) => outlineOf(step).cleansOldPrimary)
+    .some((part) => part !== undefined && (part !== 'demote' || !lacksWholeClaims(running.record.copy)));
   const isDeclared = isDeclaredLoss(running.record.copy, obs?.hub.drpc ?? {});
   if (!isSkipped && !isDeclared && state.lossAcceptedFor !== running.record.generation) return;
   const record = { ...running.record, loss: 'Accepted' as const };
