@@ -10,7 +10,7 @@ export function wouldPromoteTest(control: DRPlacementControl, cluster: string): 
   return isRunningTest(plan) && plan?.target === cluster;
 }
 
-/** Why an edit would lose writes although nobody has requested that, such as a sync of a manifest without an action. */
+/** Why an edit would lose writes although no user has requested that, such as a sync of a manifest without an action. */
 export function describeAccidentalMove(
   control: DRPlacementControl,
   before: DRPlacementControl,

@@ -33,7 +33,7 @@ export function planSwitch(object: KubeObject, { scope, attempt }: Session): Cha
   return [{ object, group: 'scaler', task, isNeeded: readField(object, path) !== value }];
 }
 
-/** Each call reads the syncers anew, because a step changes them. */
+/** Each call reads the syncers again, because a step changes them. */
 function openOptions({ attempt, scope: { gitOps }, facts }: Session): ContestOptions {
   return {
     finder: createSyncerFinder(attempt, gitOps),

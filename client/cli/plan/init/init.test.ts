@@ -37,7 +37,7 @@ describe('the names of sites [O12.15]', () => {
   it.each([
     ['prod-east.example.com', 'prod-west.example.com', 'prod-east prod-west'],
     ['ocp.fra.example.com', 'ocp.ams.example.com', 'ocp-fra ocp-ams'],
-  ])('come from the OpenShift clusters %s and %s, whoever has signed in', (primary, standby, names) => {
+  ])('come from the OpenShift clusters %s and %s, for any signed-in user', (primary, standby, names) => {
     const login = (host: string, user: string) => ({
       context: `default/api-${host.replaceAll('.', '-')}:6443/${user}`,
       server: `https://api.${host}:6443`,
