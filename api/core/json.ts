@@ -35,3 +35,5 @@ export function canonicalJson(value: unknown): string {
 }
 
 export const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
+
+export const readPath = (object: unknown, ...path: readonly string[]): unknown => path.reduce(getOwn, object);

@@ -1,5 +1,5 @@
 /** Who has requested the move in a spec, and when (P9.6, P9.7). Pure. */
-import { isObject, parseJson } from '../core/json.js';
+import { isObject, parseJson, readPath } from '../core/json.js';
 import { isFreshRequestTime } from '../core/request-age.js';
 import { PLACEMENT_ANNOTATIONS } from './names.js';
 import type { MoveOrigins } from './requests.js';
@@ -15,7 +15,7 @@ const MANIFEST_WRITERS =
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 const owns = ({ fieldsV1 }: FieldOwner, ...path: string[]): boolean =>
-  path.reduce<unknown>((fields, key) => (isObject(fields) ? fields[key] : undefined), fieldsV1) !== undefined;
+  readPath(fieldsV1, ...path) !== undefined;
 
 export const appliesManifests = (owner: FieldOwner): boolean =>
   owner.operation === 'Apply' ||

@@ -1,12 +1,13 @@
 /** Matches ignore rules as Flux 2.9 and Argo CD 3 do (S19.2). A rule that cannot be evaluated ignores nothing. Pure. */
 import { parse } from 'yaml';
 import { runWithCelTimeout } from '../../../api/core/expressions/cel.js';
+import { readPath } from '../../../api/core/json.js';
 import { evaluateSelector } from '../../../api/core/label-selector.js';
 import { isWithinField, type FieldPath } from '../../../api/plan/effects/fields.js';
 import { groupOf } from '../../../api/plan/effects/targets.js';
 import { splitPointer } from '../../../api/core/documents/json-pointer.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { readPath, type VisibleSyncer } from './syncers.js';
+import type { VisibleSyncer } from './syncers.js';
 
 interface FluxRule {
   paths?: string[];

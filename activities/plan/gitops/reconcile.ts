@@ -1,10 +1,11 @@
 /** Asks syncers to reconcile now, so that a step finds out what they would otherwise undo later (S19.5). */
+import { readPath } from '../../../api/core/json.js';
 import { keyOf } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import type { Attempt } from '../attempt/handler.js';
-import { isActive, isVisible, readPath } from './syncers.js';
+import { isActive, isVisible } from './syncers.js';
 import type { Syncer, SyncerFinder, VisibleSyncer } from './syncers.js';
 
 const FLUX_REQUEST = 'reconcile.fluxcd.io/requestedAt';

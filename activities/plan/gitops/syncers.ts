@@ -1,6 +1,6 @@
 /** Finds the syncers that apply an object, and reads their state (S19.1). */
 import { FIELD_MANAGER, GROUP } from '../../../api/core/group.js';
-import { getOwn } from '../../../api/core/json.js';
+import { readPath } from '../../../api/core/json.js';
 import { groupOf } from '../../../api/plan/effects/targets.js';
 import { parseSyncerEntry, SYNCER_TYPES, type GitOps } from '../../../api/plan/gitops.js';
 import type { KubeClient } from '../../../kube/client.js';
@@ -41,8 +41,6 @@ const OTHER_MANAGERS = ['configsync.gke.io', 'fleetagent', 'work-agent'];
 const ARGO_NAMESPACES = ['argocd', 'openshift-gitops'];
 /** Flux reports this after each commit, until the objects that it depends on have applied that. */
 const DEPENDENCY_WAIT_MS = 5 * 60_000;
-
-export const readPath = (object: unknown, ...path: readonly string[]): unknown => path.reduce(getOwn, object);
 
 export const isVisible = (syncer: Syncer): syncer is VisibleSyncer => syncer.object !== undefined;
 

@@ -1,6 +1,6 @@
 /** Recognizes the writes that plainly stop something, and so can neither start a site nor copy its data (S9.20). Pure. */
 import { flattenManifests } from '../../core/documents/manifest.js';
-import { getOwn, isObject } from '../../core/json.js';
+import { isObject, readPath } from '../../core/json.js';
 import { operationOf } from '../actions/action-defaults.js';
 import type { ActionBody } from '../snapshot/run.js';
 import { renderDocuments, tryRender } from '../template/render.js';
@@ -49,14 +49,12 @@ const isStartValue = (field: FieldPath, value: unknown): boolean =>
 
 /** Whether an object is scaled to zero, suspended or paused. */
 export const isStopped = (object: object): boolean =>
-  [...STOP_VALUES].some(([field, value]) => readField(object, field.split(' ')) === value);
+  [...STOP_VALUES].some(([field, value]) => readPath(object, ...field.split(' ')) === value);
 
 function setsOnly(document: Record<string, unknown>, isWanted: typeof isStopValue): boolean {
   const fields = listManifestFields(document, { keepsListItems: false });
-  return fields.length > 0 && fields.every((field) => isWanted(field, readField(document, field)));
+  return fields.length > 0 && fields.every((field) => isWanted(field, readPath(document, ...field)));
 }
-
-const readField = (object: object, field: FieldPath): unknown => field.reduce<unknown>(getOwn, object);
 
 /** A value that only the run knows may name an object, but is never a stop. */
 function renderManifest({

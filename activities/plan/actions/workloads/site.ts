@@ -1,5 +1,5 @@
 /** Sorts the objects of a site into what Stop and Start move, what they leave alone, and what nothing accounts for. Pure. */
-import { isObject } from '../../../../api/core/json.js';
+import { isObject, readPath } from '../../../../api/core/json.js';
 import { groupOf } from '../../../../api/plan/effects/targets.js';
 import type { GitOps, Switch } from '../../../../api/plan/gitops.js';
 import { CRON_JOB, ROLLOUT, SCALED_JOB, SCALED_OBJECT } from '../../../../api/plan/workloads.js';
@@ -215,9 +215,7 @@ function isPodReady(pod: KubeObject): boolean {
 /** The field managers that own a field. */
 export const listManagers = ({ metadata }: KubeObject, path: readonly string[]): string[] =>
   (metadata.managedFields ?? []).flatMap(({ manager = '', fieldsV1 }) =>
-    path.reduce<unknown>((fields, name) => (isObject(fields) ? fields[`f:${name}`] : undefined), fieldsV1)
-      ? manager
-      : [],
+    readPath(fieldsV1, ...path.map((name) => `f:${name}`)) ? manager : [],
   );
 
 /** Each owner once, with the fix. */
