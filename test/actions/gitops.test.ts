@@ -99,10 +99,10 @@ describe.concurrent('with Argo CD', () => {
     };
     await apply(web, 'argocd-controller', { annotations });
     const read = (object: KubeObject) => stack.kube.get<Live>(keyOf(object));
-    const stop = async (runMode: string, gitOps?: object) => {
+    const stop = async (runMode: string, more?: object) => {
       const action = {
         type: 'Workloads',
-        workloads: { operation: 'Stop', namespaces: [namespace], application: 'shop', gitOps },
+        workloads: { operation: 'Stop', namespaces: [namespace], application: 'shop', ...more },
       };
       const result = await captureAndRun(
         createActionDriver({ ...env, run: { ...env.run, runMode } }, workloadsHandler, action, {
@@ -139,28 +139,49 @@ describe.concurrent('with Argo CD', () => {
     test
       .expect(await hub.stop('Emergency'))
       .toMatchObject({ result: { reason: 'Contested', effect: 'Done' }, replicas: 0 });
-    const { result } = await stated.stop('Emergency', { uncontested: [`Application/${stated.name}`] });
+    const { result } = await stated.stop('Emergency', {
+      gitOps: { uncontested: [`Application/${stated.name}`] },
+    });
     test.expect(result.kind).toBe('succeeded');
   });
 
-  it('a Planned step asks for a refresh, and fails if the sync undoes it [S19.5]', async (test) => {
-    const { application, web, read, stop } = await deploy(test, { selfHeal: true });
-    const stopping = stop('Planned');
-    const REFRESH = 'argocd.argoproj.io/refresh';
+  const REFRESH = 'argocd.argoproj.io/refresh';
+  async function answerRefresh({ application, web, read }, { putsCountBack }) {
     await poll(async () => (await read(application)).metadata.annotations?.[REFRESH]);
     const { annotations } = (await read(web)).metadata;
     const synced = { ...web, metadata: { ...web.metadata, annotations } };
-    await stack.kube.patch(keyOf(web), synced, {
-      kind: 'apply',
-      force: true,
-      fieldManager: 'argocd-controller',
-    });
-    await stack.kube.patch(
-      keyOf(application),
-      { metadata: { annotations: { [REFRESH]: null } } },
-      { kind: 'merge' },
-    );
+    const asArgo = { kind: 'apply', force: true, fieldManager: 'argocd-controller' } as const;
+    if (putsCountBack) await stack.kube.patch(keyOf(web), synced, asArgo);
+    const answer = { metadata: { annotations: { [REFRESH]: null } } };
+    await stack.kube.patch(keyOf(application), answer, { kind: 'merge' });
+  }
+
+  it('a Planned step asks for a refresh, and fails if the sync undoes it [S19.5]', async (test) => {
+    const one = await deploy(test, { selfHeal: true });
+    const stopping = one.stop('Planned');
+    await answerRefresh(one, { putsCountBack: true });
     test.expect((await stopping).result).toMatchObject({ kind: 'failed', reason: 'Contested' });
-    test.expect((await read(application)).metadata.generation).toBe(1);
+    test.expect((await one.read(one.application)).metadata.generation).toBe(1);
   });
+
+  it.for([
+    ['Planned', false, { result: { kind: 'succeeded' }, replicas: 0 }],
+    ['Emergency', false, { result: { kind: 'succeeded' }, replicas: 0 }],
+    ['Planned', true, { result: { reason: 'Contested' } }],
+  ] as const)(
+    'a %s Stop outlasts one sync from before its switch, and suspends nothing; a second one follows: %s [S19.7]',
+    async ([runMode, putsCountBack, expected], test) => {
+      const one = await deploy(test, { selfHeal: true });
+      const type = { apiVersion: 'v1', kind: 'ConfigMap' };
+      const metadata = { namespace: one.web.metadata.namespace, name: 'role' };
+      await stack.kube.create({ ...type, metadata, data: { role: 'on' } });
+      const stopping = one.stop(runMode, {
+        switch: { ...type, ...metadata, field: '/data/role', active: 'on', standby: 'off' },
+      });
+      await answerRefresh(one, { putsCountBack: true });
+      await answerRefresh(one, { putsCountBack });
+      test.expect(await stopping).toMatchObject(expected);
+      test.expect((await one.read(one.application)).metadata.generation).toBe(1);
+    },
+  );
 });

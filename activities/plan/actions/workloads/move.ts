@@ -46,6 +46,8 @@ export async function moveWorkloads(
     plan = await readPlan(session, { isSwitched });
     const undone = plan.changes.filter((change) => isUndone(change, start !== undefined));
     if (undone.length === 0 && !isFought) return end(result);
+    // A sync that had read the switch before its write undoes the step once.
+    if (isSwitched && round === 1) continue;
     const contests = await findUndoing(undone, plan.site, session);
     if (round === MAX_ROUNDS || (contests.length > 0 && !maySuspend(session))) {
       const names = formatNames(undone.map(({ object }) => formatName(object)));
