@@ -284,6 +284,168 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
     await expectAllAt('site-a');
   });
 
+  it('keeps the data at the old site if its workflow fails halfway [O13.6] [O13.7]', async (test) => {
+    const { expect } = test;
+    const { stack, createApplication, awaitReason, move, expectSuccess } = await open(test);
+    const role = (namespace: string, value: string) => ({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { namespace, name: 'db' },
+      data: { role: value },
+    });
+    const app = await deploy((ns, isActive) => [
+      workload('Deployment', ns, 'web', Number(isActive)),
+      role(ns, isActive ? 'primary' : 'replica'),
+    ]);
+    const at = (side: string) => ({ kubeconfigSecretRef: { name: `{{ .params.${side} }}` } });
+    const db = { apiVersion: 'v1', kind: 'ConfigMap', namespace: app, name: 'db' };
+    await stack.workflow('copy', {
+      parameters: ['from', 'to'].map((name) => ({ name, required: true })),
+      actions: [
+        {
+          name: 'fence',
+          target: at('from'),
+          ...resourceAction({ operation: 'Patch', manifest: role(app, 'fenced') }),
+        },
+        {
+          name: 'has-room',
+          type: 'Wait',
+          target: at('to'),
+          timeout: '2s',
+          wait: { for: db, condition: 'object.data.role == "restored"' },
+        },
+      ],
+    });
+    await createApplication({
+      namespaces: [app],
+      traffic: [],
+      data: [{ name: 'db', covers: [], workflowRef: { name: 'copy' } }],
+    });
+    await awaitReason('ChecksPassed');
+
+    const failed = await move('site-b');
+    expect((await awaitReason('MoveUnfinished')).status.activeSite).toBe('site-a');
+    expect((await move('site-a')).status.unaccepted).toEqual(['PlanNotReady:shop-to-site-a/data/db']);
+    expectSuccess(await stack.ended(await stack.revert(failed)));
+    expect((await readBoth(role(app, ''))).map(({ data }) => data.role)).toEqual(['primary', 'replica']);
+    expect(await readStates(app)).toEqual([{ web: 1 }, { web: 0 }]);
+  });
+
+  it('takes along a workload that a release has started at the standby [O13.5]', async (test) => {
+    const { createApplication, awaitReason, move, expectSuccess } = await open(test);
+    const app = await deploy((ns, isActive) =>
+      ['db', 'web'].map((name) => workload('Deployment', ns, name, Number(isActive))),
+    );
+    await createApplication({ namespaces: [app], traffic: [] });
+    await awaitReason('ChecksPassed');
+    for (const kube of [a, b])
+      await merge(kube, workload('Deployment', app, 'web', 0), { spec: { replicas: Number(kube === b) } });
+    expectSuccess(await move('site-b'));
+    test.expect(await readStates(app)).toEqual([
+      { db: 0, web: 0 },
+      { db: 1, web: 1 },
+    ]);
+  });
+
+  it('waits for as many pods as were ready at the old site [S18.5]', async (test) => {
+    const { stack, createApplication, awaitReason, finish, expectSuccess } = await open(test);
+    const quota = (namespace: string, pods: number) => ({
+      apiVersion: 'v1',
+      kind: 'ResourceQuota',
+      metadata: { namespace, name: 'pods' },
+      spec: { hard: { pods: String(pods) } },
+    });
+    const app = await deploy((ns, isActive) => [
+      quota(ns, isActive ? 2 : 0),
+      workload('Deployment', ns, 'web', 0),
+    ]);
+    const web = workload('Deployment', app, 'web', 0);
+    await poll(async () => (await readBoth(quota(app, 0))).every(({ status }) => status.hard !== undefined));
+    await merge(a, web, { spec: { replicas: 3 } });
+    await poll(async () => (await readBoth(web))[0].status.readyReplicas === 2);
+    await createApplication({ namespaces: [app], traffic: [] });
+    await awaitReason('ChecksPassed');
+
+    const run = await stack.execute('shop-to-site-b');
+    await stack.until(run, ({ status }) => JSON.stringify(status ?? {}).includes('waiting for Deployment'));
+    await merge(b, quota(app, 2), quota(app, 2));
+    // The ReplicaSet's backoff would delay the test.
+    await merge(b, web, { spec: { template: { metadata: { annotations: { restarted: 'now' } } } } });
+    expectSuccess(await finish(run));
+    test
+      .expect((await readBoth(web))[1])
+      .toMatchObject({ spec: { replicas: 3 }, status: { readyReplicas: 2 } });
+  });
+
+  it.for(['data', 'traffic'])(
+    'does not leave behind a workload that is released while the %s waits [S18.12]',
+    async (stage, test) => {
+      const { stack, createApplication, awaitReason, finish, expectSuccess } = await open(test);
+      const app = await deploy((ns, isActive) => [workload('StatefulSet', ns, 'db', Number(isActive))]);
+      const entries =
+        stage === 'data' ? { traffic: [], data: [{ name: 'db', covers: ['StatefulSet/db'] }] } : {};
+      await createApplication({ namespaces: [app], ...entries });
+      await awaitReason('ChecksPassed');
+      const run = await stack.execute('shop-to-site-b');
+      await stack.until(run, ({ status }) => status?.waitingFor === 'Approval');
+      for (const kube of [a, b]) await kube.create(workload('Deployment', app, 'pay', kube === a ? 2 : 0));
+
+      const { status, metadata } = await finish(run);
+      test
+        .expect(status)
+        .toMatchObject({ phase: 'Failed', message: test.expect.stringContaining('deployed after the stop') });
+      const repeatActions = [...status.message.matchAll(/--repeat (\S+)/g)].map(([, position]) => position);
+      const again = { continueExecutionRef: metadata.name, repeatActions, reason: 'a release' };
+      const continued = await finish(await stack.execute('shop-to-site-b', again));
+      if (stage === 'data') test.expect(continued.status.message).toContain('so begin again');
+      expectSuccess(stage === 'data' ? await finish(await stack.execute('shop-to-site-b')) : continued);
+      test.expect(await readStates(app)).toEqual([
+        { db: 0, pay: 0 },
+        { db: 1, pay: 2 },
+      ]);
+    },
+  );
+
+  it('begins again, and owes its stop, if the old site was restarted and then lost [O12.17] [O13.7]', async (test) => {
+    const { stack, createApplication, awaitReason, finish, surveyNow, listRuns, setLost, expectSuccess } =
+      await open(test);
+    const app = await deploy((ns, isActive) => [
+      workload('StatefulSet', ns, 'db', Number(isActive)),
+      cronJob(ns, 'purge', !isActive),
+    ]);
+    await createApplication({
+      namespaces: [app],
+      traffic: [],
+      data: [{ name: 'db', covers: ['StatefulSet/db'] }],
+    });
+    await awaitReason('ChecksPassed');
+    await finish(await stack.execute('shop-to-site-b'), 'data');
+    await awaitReason('MoveUnfinished');
+    await merge(a, workload('StatefulSet', app, 'db', 0), { spec: { replicas: 1 } });
+    await surveyNow();
+    await setLost('site-a', true);
+
+    const flags = [
+      '--to',
+      'site-b',
+      '--run-mode',
+      'Emergency',
+      '--name',
+      'urgent',
+      '--yes',
+      '-n',
+      stack.namespace,
+    ];
+    test.expect((await drover('failover', 'shop', ...flags)).code).toBe(0);
+    expectSuccess(await finish({ metadata: { name: 'urgent', namespace: stack.namespace } }));
+    // This shows no move back.
+    await merge(b, cronJob(app, 'purge', true), { spec: { suspend: true } });
+    await setLost('site-a', false);
+    await poll(async () => (await readState(a, app)).db === 0);
+    await listRuns();
+    test.expect(await readStates(app)).toEqual([0, 1].map((db) => ({ db, purge: false })));
+  });
+
   it('cannot be drilled, so no drill asks to switch its traffic [O13.1]', async (test) => {
     const { expect } = test;
     const { stack, createApplication, awaitReason } = await open(test);

@@ -3,6 +3,7 @@ import { isObject } from '../../../api/core/json.js';
 import { formatTruncatedList } from '../../../api/core/text.js';
 import type { Comparison } from '../../../api/plan/read-back/types.js';
 import { hasContents } from '../../../api/plan/undo/contents.js';
+import { SWITCHED_TYPES } from '../../../api/plan/workloads.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { findRecreatingController } from '../actions/objects/recreated.js';
 import { findFieldManager, isAutoscaler, toFieldPath } from './field-path.js';
@@ -209,8 +210,15 @@ function compareChanged(
       detail: `it was stopped, and has replicas${setBy(live, REPLICAS)}`,
       endsRecovery: true,
     };
-  return compareFields(listChanges(write, live).filter(counts), live);
+  const comparison = compareFields(listChanges(write, live).filter(counts), live);
+  return comparison.result !== 'Holds' && isResumedByMove(write) ? IGNORED : comparison;
 }
+
+/** A team suspends a CronJob or pauses an autoscaler at its live site as it likes, which moves nothing back. */
+const isResumedByMove = ({ action: { workloads }, key }: RecordedWrite): boolean =>
+  workloads?.operation === 'Start' &&
+  workloads.application !== undefined &&
+  SWITCHED_TYPES.some(({ kind }) => kind === key.kind);
 
 function compareFields(fields: ReturnType<typeof listChanges>, live: LiveObject): Comparison {
   const different = fields.filter(({ found, written }) => !isSame(found, written));

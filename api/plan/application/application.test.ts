@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { buildView } from '../../view-models.js';
 import { at, sampleAction, sampleStage } from '../testing/sample-runs.js';
 import { validatePlan, validateWorkflow } from '../validate/index.js';
-import { checkMove } from './moves.js';
+import { checkMove, hasRestarted } from './moves.js';
 import { APPLICATION_TYPE } from './names.js';
 import { buildMoveDefinitions } from './plans.js';
 import { checkNamespaceClaim, judgeApplication } from './ready.js';
@@ -65,9 +65,10 @@ function move(status: Status, to: string, phase: string, steps = {}, spec = {}, 
     phase,
     startTime: at(600),
   };
-  const stageStatuses = Object.entries(steps).map(([name, own]) =>
-    sampleStage(name, [sampleAction(name, 0, 1, { type: STEPS[name], ...(own as object) })]),
-  );
+  const stageStatuses = Object.entries(steps).map(([name, own]) => ({
+    ...sampleStage(name, [sampleAction(name, 0, 1, { type: STEPS[name], ...(own as object) })]),
+    phase: own.phase ?? 'Succeeded',
+  }));
   const run = {
     metadata: {},
     spec: { operationType: 'Execute', ...spec },
@@ -256,6 +257,47 @@ describe('gaps', () => {
   });
 });
 
+describe('a release that starts a workload at the wrong site', () => {
+  it('is no loss, also after an hour [O13.5]', () => {
+    const split = [site('a', { db: 1, web: 0 }), site('b', { db: 0, web: 2 })] as const;
+    const status = survey(survey(HEALTHY, 5, ...split), 120, ...split);
+    expect([countsOf(status), status.held]).toEqual([LIVE, undefined]);
+  });
+
+  it('is a gap if the workload is new, and a stray if the active site had stopped it [O13.5]', () => {
+    const known = survey({}, 0, site('a', { db: 1, old: 0 }), site('b', { db: 0, old: 0 }));
+    const status = survey(
+      known,
+      5,
+      site('a', { db: 1, old: 0, pay: 0 }),
+      site('b', { db: 0, old: 1, pay: 2 }),
+    );
+    expect([countsOf(status), gapsOf(status)]).toEqual([
+      { db: 1, old: 0 },
+      ['ActiveSiteContradicted shop/Deployment/pay'],
+    ]);
+  });
+
+  it('adds one to a move that has stopped halfway [O13.5]', () => {
+    const halfway = move(HEALTHY, 'b', 'Failed', { stop: {}, data: {} });
+    const status = survey(halfway, 20, site('a', { ...IDLE, pay: 2 }), site('b', { ...IDLE, pay: 0 }));
+    expect(countsOf(status)).toEqual({ ...LIVE, pay: 2 });
+  });
+});
+
+it('remembers that the old site has run again, until a run stops it anew [O13.7]', () => {
+  const halfway = move(HEALTHY, 'b', 'Cancelled', { stop: {} });
+  const restarted = survey(survey(halfway, 20, site('a', LIVE)), 25, silent('a'));
+  const states = [
+    survey(halfway, 20, site('a', IDLE)),
+    restarted,
+    move(restarted, 'b', 'Failed', { stop: { carriedOver: 'first' } }),
+    move(restarted, 'b', 'Failed', { stop: {} }),
+  ];
+  expect(states.map((status) => hasRestarted(shop(status), 'b'))).toEqual([false, true, true, false]);
+  expect(hasRestarted(shop(restarted), 'a')).toBe(false);
+});
+
 describe('the active site', () => {
   const NONE = { phase: 'Failed', effect: 'None' };
   const REVERT = { operationType: 'Revert' };
@@ -277,6 +319,12 @@ describe('the active site', () => {
       ['a', 'b'],
     ],
     ['once the data has moved', move(HEALTHY, 'b', 'Running', { stop: {}, data: {} }), 'b', ['a', 'b']],
+    [
+      'after a data workflow has failed halfway',
+      move(HEALTHY, 'b', 'Failed', { stop: {}, data: { type: 'Exec', phase: 'Failed', effect: 'Done' } }),
+      'a',
+      ['a', 'b'],
+    ],
     [
       'after a failed start',
       move(HEALTHY, 'b', 'Failed', { stop: {}, start: { phase: 'Failed' } }),
@@ -398,7 +446,7 @@ describe('the condition Ready', () => {
   });
 });
 
-it('asks before a data workflow replaces the data of the active site, except in another attempt [O13.7]', () => {
+it('asks before a data workflow replaces the data of the active site, also in another attempt [O13.7]', () => {
   const data = [
     { name: 'db', covers: [], workflowRef: { name: 'restore' } },
     { name: 'files', covers: ['PersistentVolumeClaim/files'] },
@@ -413,5 +461,5 @@ it('asks before a data workflow replaces the data of the active site, except in 
   expect(list('a')).toEqual([
     { entry: 'PlanNotReady:shop-to-a/data/db', refusal: expect.stringContaining('revert execution "first"') },
   ]);
-  expect([list('b'), list('a', [{ name: 'first' }])]).toEqual([[], []]);
+  expect([list('b'), list('a', [{ name: 'first' }])]).toEqual([[], list('a')]);
 });

@@ -15,7 +15,8 @@ const workloadSchema = z.object({
   ...typed,
   apiVersion: text('API version of the object.'),
   replicas: z.int().min(0).describe('Requested number of replicas.'),
-  ready: z.boolean().describe('Whether it was ready. Start does not wait for one that was not.'),
+  ready: z.boolean().describe('Whether all replicas were ready. Start then waits for all.'),
+  readyReplicas: z.int().min(1).optional().describe('Set if only some were ready. Start waits for as many.'),
   images: z.array(z.string().max(1024)).max(64).describe('Images of its containers.'),
 });
 

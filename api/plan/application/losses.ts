@@ -89,6 +89,37 @@ export function mergeInventory(
   return { contents: withItems(active, items), held };
 }
 
+/**
+ * A release with the counts of before a move stops a workload at the active site and starts it at the other. That is no loss.
+ * If the workload is new, nothing shows whether it is meant to run, so it is left out.
+ */
+export function withRunningElsewhere(
+  active: InventoryContents,
+  other: InventoryContents,
+  inventory: InventoryContents | undefined,
+): InventoryContents {
+  const [items, known] = [indexItems(active), inventory && indexItems(inventory)];
+  for (const [subject, item] of indexItems(other)) {
+    const before = known?.get(subject);
+    if (!isLive(item) || !items.has(subject) || isLive(items.get(subject))) continue;
+    if (before === undefined) items.delete(subject);
+    else if (isLive(before)) items.set(subject, before);
+  }
+  return withItems(active, items);
+}
+
+/** A release may reach both sites in the middle of a move, and start a new workload at either. */
+export function addReleased(
+  inventory: InventoryContents,
+  sites: readonly InventoryContents[],
+): InventoryContents {
+  const [items, deployed] = [indexItems(inventory), sites.map(indexItems)];
+  for (const [subject, item] of deployed.flatMap((site) => [...site]))
+    if (isLive(item) && !items.has(subject) && deployed.every((site) => site.has(subject)))
+      items.set(subject, item);
+  return withItems(inventory, items);
+}
+
 /** For a site that shows only a part of the application. A release or an autoscaler may still add to it. */
 export function extendInventory(inventory: InventoryContents, active: InventoryContents): InventoryContents {
   const items = indexItems(inventory);

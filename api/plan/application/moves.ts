@@ -34,6 +34,11 @@ export const runsWholeApplication = ({ status }: Pick<DRApplication, 'status'>, 
     ({ name, state, partial }) => name === site && state === 'Running' && partial !== true,
   ) === true;
 
+/** Whether the site that an unfinished move to `to` has stopped has run again since. */
+export const hasRestarted = (application: DRApplication, to: string): boolean =>
+  application.status?.move?.restarted === true &&
+  application.status.move.stopped === findOtherSite(application, to);
+
 /** Refuses a move to where the application already runs alone. In any doubt, either direction is allowed (O13.6). */
 export function checkMove(application: DRApplication, to: string): PlanRefusal | undefined {
   const { activeSite, move } = application.status ?? {};

@@ -3,7 +3,7 @@ import { buildContinuationSpec, checkContinuable } from '../continuation.js';
 import { earlierExecutionOf, hasStarted, isOpenRun, startedAt } from '../runs/links.js';
 import { hasRecovered } from '../runs/owed-steps.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
-import { checkMove, movePlanName } from './moves.js';
+import { checkMove, hasRestarted, movePlanName } from './moves.js';
 import type { DRApplication } from './schema.js';
 
 export interface Move {
@@ -75,9 +75,11 @@ export function decideNextMove(move: Move, { runMode, preempt, reason }: MoveReq
   }
   // Until the bridge has seen the end of a run, the application's status describes the time before it.
   const isUnseen = run !== undefined && !hasSeenEnd(application, run);
-  // A continuation is not checked again, so an attempt that changed nothing is started afresh.
+  // A continuation is not checked again, so an attempt that changed nothing, or whose stop is undone, is started afresh.
   if (run !== undefined && !hasRecovered(run) && (isUnseen || application.status?.move?.unfinished === true))
-    return checkContinuable(run) === undefined ? buildContinuation(run) : start;
+    return checkContinuable(run) === undefined && !hasRestarted(application, to)
+      ? buildContinuation(run)
+      : start;
   if (isUnseen)
     return { kind: 'there', message: `execution "${run.metadata.name}" has just moved it to ${to}` };
   const refusal = checkMove(application, to);

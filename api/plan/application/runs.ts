@@ -8,7 +8,7 @@ import { flatMapActions } from '../status-actions.js';
 import type { ActionStatus, DRPlan, DRPlanExecution, ExecutionRecord } from '../types.js';
 import { isPassive, mayHaveEffect } from '../undo/action-effect.js';
 import { applyLosses } from './losses.js';
-import { findDestination, findOtherSite } from './moves.js';
+import { findDestination, findOtherSite, hasRestarted } from './moves.js';
 import type { DRApplication, DRApplicationStatus } from './schema.js';
 
 /** An entry of the history of the plan that moves the application to `to`. */
@@ -27,22 +27,27 @@ export const isNewPlannedRun = ({ spec }: DRPlanExecution): boolean =>
   spec.continueExecutionRef === undefined &&
   (spec.runMode ?? 'Planned') === 'Planned';
 
-/**
- * The data is at the active site, so a move to that site would have its workflows replace the data with an older copy.
- * Another attempt of a half-done move only repeats what they have begun (O13.7).
- */
+/** Until the whole stage has succeeded, only the old site is known to have all data. */
+export const hasMovedData = (run: DRPlanExecution | undefined): boolean =>
+  run?.status?.stageStatuses?.find(({ name }) => name === 'data')?.phase === 'Succeeded';
+
+/** The data is at the active site, so a move to that site would have its workflows replace it with an older copy (O13.7). */
 export function listOverwriteRisks(application: DRApplication, plan: DRPlan, to: string): Risk[] {
   const { spec, status } = application;
-  if (status?.activeSite !== to || listOpenAttempts(plan.status?.unrevertedAttempts).length > 0) return [];
+  if (status?.activeSite !== to) return [];
   const instead =
     status.move?.unfinished === true
-      ? `revert execution "${status.move.execution}"`
+      ? `continue or revert execution "${status.move.execution}"`
       : 'start and stop the workloads by hand';
+  const from = findOtherSite(application, to);
+  const refusal = hasRestarted(application, to)
+    ? `the data has moved to ${to}, but ${from} has run again since; this move replaces the data of ${to} with that of ${from}, so check which is newer`
+    : `the data is at ${to} already, and this move would replace it with that of ${from}; to keep it, ${instead}`;
   return (spec.data ?? [])
     .filter(({ workflowRef }) => workflowRef !== undefined)
     .map(({ name }) => ({
       entry: formatRisk('PlanNotReady', `${plan.metadata.name}/data/${name}`),
-      refusal: `the data is at ${to} already, and this move would replace it with that of ${findOtherSite(application, to)}; to keep it, ${instead}`,
+      refusal,
     }));
 }
 
@@ -118,8 +123,37 @@ export function recordMove(
       startTime: record.startTime,
       running: running || undefined,
       unfinished: unfinished || undefined,
+      ...((running || unfinished) && findStop(application, record, run)),
     },
   };
+}
+
+/** A run that has not stopped the old site itself leaves what is known of an earlier stop. */
+function findStop(
+  application: DRApplication,
+  { to, operationType }: MoveRecord,
+  run: DRPlanExecution | undefined,
+): Pick<NonNullable<DRApplicationStatus['move']>, 'stopped' | 'restarted'> {
+  const stops = flatMapActions(run?.status?.stageStatuses ?? [], ({ phase, carriedOver }, _, { name }) =>
+    name === 'stop' && phase === 'Succeeded' && carriedOver === undefined ? name : [],
+  );
+  const { stopped, restarted } = application.status?.move ?? {};
+  if (operationType === 'Revert') return {};
+  return stops.length > 0 ? { stopped: findOtherSite(application, to) } : { stopped, restarted };
+}
+
+/**
+ * Once the old site has run again, the data that an attempt has moved may be old, and its stop no longer holds (O13.7).
+ * If it has also started the new site, that one may have the newer data.
+ */
+export function listRestartRisks(application: DRApplication, plan: DRPlan, earlier: DRPlanExecution): Risk[] {
+  const { name, namespace } = application.metadata;
+  const to = findDestination(application, plan.metadata.name) ?? '';
+  const hasStarted =
+    earlier.status?.stageStatuses?.find((stage) => stage.name === 'start')?.phase === 'Succeeded';
+  if (!hasRestarted(application, to) || hasStarted) return [];
+  const refusal = `${findOtherSite(application, to)} has run again since "${earlier.metadata.name}" stopped it, so begin again: drover failover ${name} --to ${to} -n ${namespace}`;
+  return [{ entry: formatRisk('PlanNotReady', `${plan.metadata.name}/stop`), refusal }];
 }
 
 /** A field that is absent stays as it was. */
@@ -142,8 +176,9 @@ function judgeRun(
   const stages = flatMapActions(run?.status?.stageStatuses ?? [], (action, _, { name }) =>
     hasMoveEffect(action) ? name : [],
   );
+  const hasArrived = stages.includes('start') || (stages.includes('data') && hasMovedData(run));
   return {
-    activeSite: !isRevert && stages.some((name) => name === 'data' || name === 'start') ? to : undefined,
+    activeSite: !isRevert && hasArrived ? to : undefined,
     unfinished: (isTerminalExecution(phase) && (run === undefined || stages.length > 0)) || undefined,
   };
 }

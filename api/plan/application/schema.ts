@@ -122,6 +122,8 @@ const moveSchema = z
     startTime: time('When it started.'),
     running: z.boolean().optional().describe('Whether it is still running.'),
     unfinished: z.boolean().optional().describe('Whether it, or a move before it, has stopped halfway.'),
+    stopped: z.string().optional().describe('The site that such a move has stopped.'),
+    restarted: z.boolean().optional().describe('Whether that site has run again since.'),
   })
   .describe("The newest execution of the application's plans.");
 

@@ -4,6 +4,7 @@ import { countOf, truncateWithEllipsis } from '../../core/text.js';
 import { withoutRegistry } from '../workloads.js';
 import { MAX_INVENTORY_ITEMS, type InventoryContents, type SiteSurvey } from './inventory.js';
 import {
+  addReleased,
   applyLosses,
   dropRemoved,
   extendInventory,
@@ -12,6 +13,7 @@ import {
   mergeInventory,
   runsAllOf,
   STARTED_LISTS,
+  withRunningElsewhere,
 } from './losses.js';
 import {
   MAX_GAPS,
@@ -62,7 +64,7 @@ const isPartial = (inventory: InventoryContents | undefined, reading: SiteReadin
   !runsAllOf(inventory, reading.survey.contents);
 
 /** `takenAt` stays, because an Emergency run also starts what is newer than that. */
-function withoutRemoved(
+function followReleases(
   status: DRApplicationStatus,
   { readings, hasSwitch }: SurveyResult,
 ): DRApplicationStatus {
@@ -70,15 +72,17 @@ function withoutRemoved(
   if (inventory === undefined || sites.length < readings.length) return status;
   // Between a Stop and a Start, a switch may leave both sites without the workloads.
   if (hasSwitch === true && !readings.some((reading) => findState(reading) === 'Running')) return status;
-  const contents = dropRemoved(inventory, sites);
-  return indexItems(contents).size === indexItems(inventory).size
+  const kept = dropRemoved(inventory, sites);
+  const contents = status.move?.unfinished === true ? addReleased(kept, sites) : kept;
+  const listSubjects = (of: InventoryContents): string => [...indexItems(of).keys()].join();
+  return listSubjects(contents) === listSubjects(inventory)
     ? status
     : { ...status, inventory: { ...inventory, ...contents } };
 }
 
 export function recordSurvey(earlier: DRApplicationStatus, result: SurveyResult): DRApplicationStatus {
   const { readings, startedAt } = result;
-  const status = withoutRemoved(earlier, result);
+  const status = followReleases(earlier, result);
   const readingOf = (name: string | undefined): SiteReading | undefined =>
     readings.find(({ site }) => site === name);
   const isOnBoth = readings.every((reading) => findState(reading) === 'Running');
@@ -110,11 +114,14 @@ export function recordSurvey(earlier: DRApplicationStatus, result: SurveyResult)
   const isFragment =
     status.move?.unfinished === true ||
     (source !== activeSite && isPartial(status.inventory, readingOf(source)));
-  const updated = updateInventory(status, readingOf(source), { isFragment, now: startedAt });
+  const other = readWhole(readings.find(({ site }) => site !== source));
+  const updated = updateInventory(status, readingOf(source), { isFragment, other, now: startedAt });
   const isTooLarge = STARTED_LISTS.some(
     (list) => (updated.inventory?.[list].length ?? 0) > MAX_INVENTORY_ITEMS,
   );
   const next = { ...status, ...(isTooLarge ? {} : updated), activeSite, sites, surveyedAt: startedAt };
+  if (running.includes(status.move?.stopped ?? ''))
+    next.move = status.move && { ...status.move, restarted: true };
   for (const site of sites) if (isPartial(next.inventory, readingOf(site.name))) site.partial = true;
   const gaps = [
     ...readings.flatMap((reading) => listSiteGaps(reading, status.gaps ?? [])),
@@ -139,7 +146,7 @@ const TOO_LARGE: SiteGap = {
 function updateInventory(
   status: DRApplicationStatus,
   source: SiteReading | undefined,
-  { isFragment, now }: { isFragment: boolean; now: string },
+  { isFragment, other, now }: { isFragment: boolean; other: InventoryContents | undefined; now: string },
 ): Pick<DRApplicationStatus, 'inventory' | 'held'> {
   const { inventory } = status;
   const active = readWhole(source);
@@ -159,7 +166,8 @@ function updateInventory(
     active.claims.slice(0, MAX_INVENTORY_ITEMS),
     active.entryPoints.slice(0, MAX_INVENTORY_ITEMS),
   ];
-  const { contents, held } = mergeInventory(status, { ...active, claims, entryPoints }, now);
+  const whole = other === undefined ? active : withRunningElsewhere(active, other, inventory);
+  const { contents, held } = mergeInventory(status, { ...whole, claims, entryPoints }, now);
   return { inventory: record(contents, source.site), held: held.length === 0 ? undefined : held };
 }
 
@@ -189,7 +197,19 @@ function listTwinGaps(
     item !== undefined && 'images' in item
       ? (item.images as string[]).map(withoutRegistry).sort().join(', ')
       : '';
-  return [...indexItems(applyLosses(inventory, held))].flatMap(([subject, item]): SiteGap[] => {
+  const recorded = indexItems(inventory);
+  const undecided = [...twins]
+    .filter(
+      ([subject, twin]) =>
+        contents !== source && isLive(twin) && !recorded.has(subject) && current?.has(subject),
+    )
+    .map(([subject]): SiteGap => ({
+      reason: 'ActiveSiteContradicted',
+      subject,
+      site,
+      message: `${subject} is new, and runs only at ${site}; stop it there, and start it at the other site if it is meant to run`,
+    }));
+  const unlike = [...indexItems(applyLosses(inventory, held))].flatMap(([subject, item]): SiteGap[] => {
     if (!isLive(item) || contents === source) return [];
     const twin = twins.get(subject);
     if (twin === undefined)
@@ -224,6 +244,7 @@ function listTwinGaps(
       },
     ];
   });
+  return [...unlike, ...undecided];
 }
 
 /** The last gap stands for the rest, so that accepting the listed ones never passes those that are not. */

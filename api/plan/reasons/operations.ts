@@ -197,8 +197,8 @@ export const APPLICATIONS = {
     'These are reasons of its condition Ready, of its gaps, and of admission. Ready also uses ChecksFailed, InvalidSpec, NameTaken, NotEvaluated, PlanInvalid and Stale.',
   reasons: {
     ActiveSiteContradicted: [
-      'The application runs only at the site that is not its active one.',
-      'Move it to the active site. If it is meant to stay, delete the DRApplication and create it again.',
+      'The application, or a new workload of it, runs only at the site that is not its active one.',
+      'Move it to the active site. If the application is meant to stay, delete the DRApplication and create it again.',
     ],
     ApplicationInUse: [
       'A move of the application is running.',

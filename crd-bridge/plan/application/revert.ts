@@ -9,7 +9,7 @@ import {
   movePlanName,
   runsWholeApplication,
 } from '../../../api/plan/application/moves.js';
-import { hasMoveEffect } from '../../../api/plan/application/runs.js';
+import { hasMovedData, hasMoveEffect } from '../../../api/plan/application/runs.js';
 import type { DRApplication } from '../../../api/plan/application/schema.js';
 import { formatRisk, type Risk } from '../../../api/plan/consent.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
@@ -117,18 +117,22 @@ export function listRevertRisks(
       ? withFailback(findIncompleteReturn(application, to, runs))
       : `${to} was the active site before this run, and a revert would make it ${from}, so finish the move instead: ${formatRun(to)}`;
   };
+  const findDataRefusal = ({ position }: PlacedAction): string | undefined => {
+    if (hasMovedData(target))
+      return withFailback(
+        `the data has moved to ${to}, and a revert would start ${from} without what was written since`,
+      );
+    // The other plan would copy incomplete data back. The steps of a workflow that has not ended can still be undone.
+    const [stage = 0, workflow = 0] = position.split('/').map(Number);
+    return target.status?.stageStatuses?.[stage]?.workflowExecutions?.[workflow]?.phase === 'Succeeded'
+      ? `a part of the data has moved to ${to}, so finish the move instead: drover continue ${target.metadata.name} -n ${target.metadata.namespace}`
+      : undefined;
+  };
   const stop = listStageActions(target, 'stop').find(({ type }) => type === 'Workloads');
   return [
     ...listStageActions(target, 'data')
       .filter(writes)
-      .map((step) =>
-        toRisk(
-          step,
-          withFailback(
-            `the data has moved to ${to}, and a revert would start ${from} without what was written since`,
-          ),
-        ),
-      ),
+      .map((step) => toRisk(step, findDataRefusal(step))),
     ...(stop === undefined ? [] : [toRisk(stop, findStopRefusal([target, ...attempts]))]),
   ];
 }

@@ -7,13 +7,14 @@ import {
   SITE_PARAMETERS,
 } from '../../../api/plan/application/moves.js';
 import { checkNamespaceClaim } from '../../../api/plan/application/ready.js';
-import { isNewPlannedRun, listOverwriteRisks } from '../../../api/plan/application/runs.js';
+import { isNewPlannedRun, listOverwriteRisks, listRestartRisks } from '../../../api/plan/application/runs.js';
 import type { DRApplication } from '../../../api/plan/application/schema.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
 import { isPreview } from '../../../api/plan/runs/links.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { StartDecision } from '../../core/kind.js';
 import { findCondition } from '../../core/status/conditions.js';
+import { readLiveExecution } from '../executions.js';
 import { executionLogFields } from '../log-fields.js';
 import { holdExecutionAndRequeue } from '../start/hold.js';
 import { executionIdentityOf } from '../start/identity.js';
@@ -101,7 +102,9 @@ export async function awaitMove(
       ),
     );
   const movesBack = target !== undefined && !isSkipAllRevert(spec) && hasStartedNewSite(target);
-  const needsSurvey = isPlanned || (movesBack && !isLocked);
+  // The old site may have run again, and a release may have added a workload.
+  const goesOn = spec.continueExecutionRef !== undefined && (spec.runMode ?? 'Planned') === 'Planned';
+  const needsSurvey = isPlanned || ((movesBack || goesOn) && !isLocked);
   const ready = findCondition(application.status?.conditions, 'Ready');
   if (
     isPlanned &&
@@ -117,6 +120,15 @@ export async function awaitMove(
       reason: WAITING_FOR_SURVEY,
       message: `the run starts once a worker has read both sites of application "${known.metadata.name}"`,
     });
+  if (spec.continueExecutionRef !== undefined && move?.restarted === true) {
+    const earlier = await readLiveExecution(
+      deps.kube,
+      execution.metadata.namespace,
+      spec.continueExecutionRef,
+    );
+    const risks = earlier === undefined ? [] : listRestartRisks(application, plan, earlier);
+    throwIfRejected(checkConsent(spec.accept ?? [], risks, () => false));
+  }
   if (usesRecordedSnapshot(execution)) return undefined;
   throwIfRejected(checkMove(application, to));
   if (isPlanned) throwIfRejected(checkNamespaceClaim(application, deps.caches.applications.list()));

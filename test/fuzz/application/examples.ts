@@ -38,7 +38,22 @@ export const EXAMPLES: Record<string, History> = {
   ),
   'a Planned run stops at the new site what the old one had stopped': history(
     true,
+    { do: 'stall' },
     { do: 'release', kind: 'CronJob', startsItself: true, count: 0 },
+    { do: 'wait', minutes: 5 },
+    { do: 'sync' },
+    move('Planned'),
+  ),
+  'a new workload runs only at the standby': history(
+    true,
+    { do: 'release', kind: 'CronJob', startsItself: true, count: 0 },
+    move('Planned'),
+  ),
+  'a known workload runs only at the standby': history(
+    true,
+    { do: 'release', kind: 'Deployment', startsItself: true, count: 2 },
+    { do: 'wait', minutes: 5 },
+    { do: 'scale', pick: 4, count: 0 },
     move('Planned'),
   ),
   'a release removes a workload during a half-done move': history(true, move('Planned', 'data'), REMOVE_API),

@@ -94,7 +94,10 @@ export class MemoryInstallation implements Installation {
 
     const stageStatuses = steps.map(({ stage, status }) => ({
       name: stage,
-      workflowExecutions: [{ workflowRef: { name: `shop-move-${stage}` }, actionStatuses: [status] }],
+      phase: status.phase,
+      workflowExecutions: [
+        { workflowRef: { name: `shop-move-${stage}` }, phase: status.phase, actionStatuses: [status] },
+      ],
     }));
     Object.assign(run.status, end, { stageStatuses, completionTime: passTime(1000) });
     this.#steps.set(run, steps);

@@ -67,6 +67,11 @@ export class Oracle {
     return this.#halfDone.size === 0;
   }
 
+  /** What runs only at the standby may be meant to run. */
+  #listMisplaced(views: Views): string[] {
+    return listRunning(views[otherThan(this.active)]).filter((name) => views[this.active].counts[name] === 0);
+  }
+
   /** What must run, whatever a survey has missed. */
   listCertain(): string[] {
     return [...this.#beliefs].flatMap(([name, one]) => (one.isRecorded && !one.correct.has(0) ? name : []));
@@ -93,11 +98,11 @@ export class Oracle {
 
   /** @param calmMs how long nothing but surveys has happened */
   noteSurvey(views: Views, calmMs: number): void {
-    const view = views[this.active];
+    const [view, misplaced] = [views[this.active], this.#listMisplaced(views)];
     for (const [name, belief] of this.#beliefs) {
       const { count, correct } = belief;
       belief.isUnseen = false;
-      if (!isIntact(view) || (count === 0 && !this.isSettled)) continue;
+      if (!isIntact(view) || (count === 0 && (!this.isSettled || misplaced.includes(name)))) continue;
       if (!this.isSettled) belief.correct = new Set([...correct].filter((one) => one >= count));
       else if (count > 0 || calmMs >= HOUR_MS + SURVEYS_MS) belief.correct = new Set([count]);
       belief.isRecorded = name in view.counts || (belief.isRecorded && !belief.correct.has(0));
@@ -182,6 +187,7 @@ export class Oracle {
       this.isSettled &&
       to !== this.active &&
       isIntact(before[this.active]) &&
+      this.#listMisplaced(before).every((name) => this.#beliefs.get(name)?.isRecorded === true) &&
       Object.values(before).every(({ answers, isSynced }) => answers && isSynced);
     if (isHealthy && mode === 'Planned' && kind === 'new' && isHalted !== true)
       this.check('refused', hasSucceeded, `a Planned move between healthy sites ended with ${reason}`);

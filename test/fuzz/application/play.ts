@@ -244,6 +244,11 @@ class Player {
     this.trace.push(`reach ${to}`);
     this.#sites.stalled.clear();
     await this.#survey(5);
+    // The team follows the advice of these gaps.
+    const { gaps = [] } = (await this.#drover.readApplication()).status ?? {};
+    for (const { reason, site, subject } of gaps)
+      if (reason === 'ActiveSiteContradicted' && !this.#drover.lost.has(site as Site))
+        await this.#sites.scale(site as Site, subject.split('/').at(-1), 0);
     let run = await this.#move(to, mode);
     const hasFailed = (): boolean =>
       run !== undefined && run.status.phase !== 'Succeeded' && run.status.reason !== 'AlreadyAtSite';

@@ -36,6 +36,8 @@ export interface Change {
   isNeeded: boolean;
   /** Start waits until it is ready. */
   isAwaited?: boolean;
+  /** This many ready pods suffice, because the old site had no more. */
+  enough?: number | undefined;
   /** Its autoscaler may take it to zero, and start it again. */
   isOnDemand?: boolean;
 }
@@ -258,8 +260,10 @@ function startWorkload(workload: SiteWorkload, context: StartContext): Change[] 
   const wanted = isIdle ? 0 : Math.max(range?.least ?? 0, Math.min(range?.most ?? Infinity, recorded));
   const isOnDemand = range?.reachesZero === true;
   if (wanted === 0 && !isOnDemand) return [];
-  const isAwaited = recorded > 0 && (entry?.ready ?? context.inventory === undefined);
-  return [{ ...scaleTo(workload, Math.max(current, wanted)), isAwaited, isOnDemand }];
+  const enough = entry?.ready === false ? entry.readyReplicas : undefined;
+  const isAwaited =
+    recorded > 0 && (enough !== undefined || (entry?.ready ?? context.inventory === undefined));
+  return [{ ...scaleTo(workload, Math.max(current, wanted)), isAwaited, enough, isOnDemand }];
 }
 
 function listMissing(

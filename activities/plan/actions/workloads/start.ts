@@ -82,7 +82,7 @@ interface Unready {
   isPutBack?: boolean;
 }
 
-function findUnready({ object: started, isOnDemand }: Change, site: Site): Unready[] {
+function findUnready({ object: started, isOnDemand, enough = Infinity }: Change, site: Site): Unready[] {
   const workload = site.workloads.find(({ object }) => isSameName(object, started));
   // A release has removed it.
   if (workload === undefined) return [];
@@ -91,11 +91,12 @@ function findUnready({ object: started, isOnDemand }: Change, site: Site): Unrea
     return isOnDemand === true
       ? []
       : [{ object, why: 'another client has scaled it to zero', isPutBack: hasSyncer(object) }];
+  const ready = countReadyReplicas(workload, site);
+  if (ready >= enough) return [];
   if (object.apiVersion === 'apps/v1') {
     const { holds, why = 'it is not ready', isTerminal } = evaluateReadiness(object, READINESS);
     return holds ? [] : [{ object, why, isFinal: isTerminal }];
   }
-  const ready = countReadyReplicas(workload, site);
   return ready >= replicas ? [] : [{ object, why: `${ready} of ${replicas} pods are ready` }];
 }
 

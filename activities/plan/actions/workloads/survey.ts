@@ -121,8 +121,18 @@ function describeContents(site: Site, claims: KubeObject[], entryPoints: KubeObj
       const { object, replicas } = workload;
       const { apiVersion = '', kind = '' } = object;
       const images = [...new Set(listContainers(podSpecOf(object)).flatMap(({ image }) => image ?? []))];
-      const ready = countReadyReplicas(workload, site) >= replicas;
-      return { ...toName(object), apiVersion, kind, replicas, ready, images };
+      const readyReplicas = countReadyReplicas(workload, site);
+      const ready = readyReplicas >= replicas;
+      const isPartlyReady = !ready && readyReplicas > 0;
+      return {
+        ...toName(object),
+        apiVersion,
+        kind,
+        replicas,
+        ready,
+        ...(isPartlyReady && { readyReplicas }),
+        images,
+      };
     }),
     cronJobs: sortBy(site.cronJobs, formatName).map((object) => {
       const { lastScheduleTime } = statusOf(object);

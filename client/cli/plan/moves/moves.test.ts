@@ -187,6 +187,20 @@ describe('the commands for a group [O12.17]', () => {
     expect(specs()).toMatchObject([{ continueExecutionRef: 'one-to-b-1', repeatActions: ['*'] }]);
   });
 
+  it('fail if the owed steps were refused, and show why', async () => {
+    const tolerated = inStage('stop', {
+      type: 'Workloads',
+      phase: 'Skipped',
+      reason: 'ToleratedInEmergency',
+    });
+    putRun('one-to-b-1', { ...tolerated, phase: 'Succeeded' }, { runMode: 'Emergency' });
+    const refused = { phase: 'Failed', message: 'add --repeat', temporal: undefined, snapshotRef: undefined };
+    putRun('one-to-b-2', refused, { runMode: 'Emergency', continueExecutionRef: 'one-to-b-1' });
+    putRun('two-to-b-1', { phase: 'Succeeded' });
+    const { code, out } = await drover('watch --from a');
+    expect([code, out]).toEqual([1, expect.stringContaining('failed in one-to-b-2: add --repeat')]);
+  });
+
   it('watch until the last move has ended, and name the one that has failed', async () => {
     putRun('one-to-b-1', { phase: 'Succeeded' });
     putRun('two-to-b-1', asking('data'));

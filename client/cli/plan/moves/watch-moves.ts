@@ -31,8 +31,12 @@ function readProgress(move: Move): Progress {
   const { application, to } = move;
   const name = qualifiedNameOf(application);
   const made = findMoveRun(move);
-  // An attempt that was turned down is the news, unless the application has moved without it.
-  const run = made?.status?.phase === 'Succeeded' ? made : findMoveRun(move, () => true);
+  const latest = findMoveRun(move, () => true);
+  // An attempt that was turned down is the news, unless the application has moved without it and owes nothing.
+  const isSettled =
+    made?.status?.phase === 'Succeeded' &&
+    (latest?.spec.continueExecutionRef !== made.metadata.name || summarizeOwedSteps(made) === undefined);
+  const run = isSettled ? made : latest;
   if (run === undefined) return { name, run, stage: checkMove(application, to) ? 'moved' : 'not started' };
   const { phase, waitingFor = 'Nested' } = run.status ?? {};
   if (isOpenRun(run)) return { name, run, stage: waitingFor === 'Nested' ? 'running' : 'waiting' };

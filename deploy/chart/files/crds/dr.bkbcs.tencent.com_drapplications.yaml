@@ -811,6 +811,12 @@ spec:
                     unfinished:
                       description: Whether it, or a move before it, has stopped halfway.
                       type: boolean
+                    stopped:
+                      description: The site that such a move has stopped.
+                      type: string
+                    restarted:
+                      description: Whether that site has run again since.
+                      type: boolean
                   required:
                     - execution
                 surveyedAt:
@@ -858,8 +864,13 @@ spec:
                             format: int64
                             minimum: 0
                           ready:
-                            description: Whether it was ready. Start does not wait for one that was not.
+                            description: Whether all replicas were ready. Start then waits for all.
                             type: boolean
+                          readyReplicas:
+                            description: Set if only some were ready. Start waits for as many.
+                            type: integer
+                            format: int64
+                            minimum: 1
                           images:
                             description: Images of its containers.
                             maxItems: 64
