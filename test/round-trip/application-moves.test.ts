@@ -305,6 +305,7 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
         {
           name: 'fence',
           target: at('from'),
+          emergency: { timeout: '10s', retryLimit: 0, tolerateFailure: true },
           ...resourceAction({ operation: 'Patch', manifest: role(app, 'fenced') }),
         },
         {
@@ -367,7 +368,7 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
     await awaitReason('ChecksPassed');
 
     const run = await stack.execute('shop-to-site-b');
-    await stack.until(run, ({ status }) => JSON.stringify(status ?? {}).includes('waiting for Deployment'));
+    await stack.until(run, ({ status }) => JSON.stringify(status ?? {}).includes('exceeded quota'));
     await merge(b, quota(app, 2), quota(app, 2));
     // The ReplicaSet's backoff would delay the test.
     await merge(b, web, { spec: { template: { metadata: { annotations: { restarted: 'now' } } } } });
@@ -381,7 +382,10 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
     'does not leave behind a workload that is released while the %s waits [S18.12]',
     async (stage, test) => {
       const { stack, createApplication, awaitReason, finish, expectSuccess } = await open(test);
-      const app = await deploy((ns, isActive) => [workload('StatefulSet', ns, 'db', Number(isActive))]);
+      const app = await deploy((ns, isActive) => [
+        workload('StatefulSet', ns, 'db', Number(isActive)),
+        workload('DaemonSet', ns, 'agent', undefined),
+      ]);
       const entries =
         stage === 'data' ? { traffic: [], data: [{ name: 'db', covers: ['StatefulSet/db'] }] } : {};
       await createApplication({ namespaces: [app], ...entries });

@@ -103,11 +103,17 @@ export async function readBack(
   const groups = groupByObject(actions).filter(
     (group) => !deletesNamespace || !isDeletedWithNamespace(group, actions),
   );
+  const isInEffect = input.expects === 'written' && input.isPreview !== true;
+  const newcomers = isInEffect
+    ? readNewcomers(
+        actions.filter((one) => 'writes' in one),
+        explain,
+      )
+    : Promise.resolve([]);
   await forEachWithLimit(groups, CONCURRENCY, async (group) => {
     readings.push(...(await readObject(group, context)));
   });
-  if (input.expects === 'written' && input.isPreview !== true)
-    readings.push(...(await readNewcomers(actions.filter((one) => 'writes' in one))));
+  readings.push(...(await newcomers));
   const sites = site === undefined ? new Set(actions.flatMap((one) => one.site ?? [])) : [];
   const elsewhere = [...sites].map((name) => ({ site: name, readings: toReadings(listUnread(name)) }));
   return { site, readings: toReadings(readings), elsewhere };

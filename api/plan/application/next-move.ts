@@ -87,7 +87,7 @@ export function decideNextMove(move: Move, { runMode, preempt, reason }: MoveReq
 }
 
 function hasSeenEnd({ status }: DRApplication, run: DRPlanExecution): boolean {
-  const { running = false, startTime = '' } = status?.move ?? {};
-  // Status may have a time in whole seconds.
-  return !running && Date.parse(startTime) > startedAt(run) - 1000;
+  const { running = false, startTime = '', execution } = status?.move ?? {};
+  // A later move's time may be in whole seconds.
+  return !running && (execution === run.metadata.name || Date.parse(startTime) > startedAt(run) - 1000);
 }

@@ -132,10 +132,15 @@ export async function awaitMove(
   if (usesRecordedSnapshot(execution)) return undefined;
   throwIfRejected(checkMove(application, to));
   if (isPlanned) throwIfRejected(checkNamespaceClaim(application, deps.caches.applications.list()));
-  const gaps = (isPlanned ? (application.status?.gaps ?? []) : []).map(({ subject, message }) => ({
-    entry: formatRisk('PlanNotReady', `${plan.metadata.name}/${subject}`),
-    refusal: message,
-  }));
+  const gaps = (isPlanned ? (application.status?.gaps ?? []) : []).map(
+    ({ subject, message, reason, site }) => ({
+      entry: formatRisk('PlanNotReady', `${plan.metadata.name}/${subject}`),
+      refusal:
+        reason === 'SiteUnreachable' && site !== to
+          ? `${message}; if it is lost, use --run-mode Emergency`
+          : message,
+    }),
+  );
   const risks = [...listOverwriteRisks(application, plan, to), ...gaps];
   // A gap may close by itself, so an entry that matches none is no mistake.
   throwIfRejected(checkConsent(spec.accept ?? [], risks, () => false));

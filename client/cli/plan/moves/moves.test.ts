@@ -54,6 +54,16 @@ const asking = (stage: string) => ({
 const specs = () => cluster.writes.map(({ spec }) => spec as Record<string, string>);
 
 describe('failover --from [O12.17]', () => {
+  it('moves an application again whose last run had started long after it took the lock', async () => {
+    putApplication('slow', {
+      ...AT_A,
+      move: { execution: 'slow-to-b-1', startTime: '2030-01-01T00:00:00Z' },
+    });
+    putRun('slow-to-b-1', { phase: 'Succeeded', startTime: '2030-01-01T00:00:09Z' });
+    await drover('failover --from a --run-mode Emergency --yes');
+    expect(specs()).toMatchObject([{ planRef: 'slow-to-b' }]);
+  });
+
   it('starts what is missing by priority, continues what has failed, and leaves the rest', async () => {
     for (const name of ['failed', 'moving', 'refused', 'new']) putApplication(name);
     putApplication('urgent', AT_A, { priority: 9 }, { namespace: 'other' });
