@@ -1808,10 +1808,11 @@ spec:
                         type: object
                         properties:
                           operation:
-                            description: Stop or Start. SuspendGitOps does only what both do first in an Emergency run of an application.
+                            description: Stop or Start. ConfirmStopped fails if a Stop would change anything. SuspendGitOps does only what both do first in an Emergency run of an application.
                             enum:
                               - Stop
                               - Start
+                              - ConfirmStopped
                               - SuspendGitOps
                             type: string
                           namespaces:

@@ -333,7 +333,7 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
   });
 
   it('takes along a workload that a release has started at the standby [O13.5]', async (test) => {
-    const { createApplication, awaitReason, move, expectSuccess } = await open(test);
+    const { stack, createApplication, awaitReason, move, expectSuccess } = await open(test);
     const app = await deploy((ns, isActive) =>
       ['db', 'web'].map((name) => workload('Deployment', ns, name, Number(isActive))),
     );
@@ -342,6 +342,25 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
     for (const kube of [a, b])
       await merge(kube, workload('Deployment', app, 'web', 0), { spec: { replicas: Number(kube === b) } });
     expectSuccess(await move('site-b'));
+    test.expect(await readStates(app)).toEqual([
+      { db: 0, web: 0 },
+      { db: 1, web: 1 },
+    ]);
+
+    await awaitReason('ChecksPassed');
+    for (const kube of [a, b])
+      await merge(kube, workload('Deployment', app, 'web', 0), { spec: { replicas: Number(kube === a) } });
+    const { code, err } = await drover(
+      'failover',
+      'shop',
+      '--to',
+      'site-b',
+      '--watch',
+      '--yes',
+      '-n',
+      stack.namespace,
+    );
+    test.expect(code, err).toBe(0);
     test.expect(await readStates(app)).toEqual([
       { db: 0, web: 0 },
       { db: 1, web: 1 },
@@ -378,44 +397,12 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
       .toMatchObject({ spec: { replicas: 3 }, status: { readyReplicas: 2 } });
   });
 
-  it.for(['data', 'traffic'])(
-    'does not leave behind a workload that is released while the %s waits [S18.12]',
-    async (stage, test) => {
-      const { stack, createApplication, awaitReason, finish, expectSuccess } = await open(test);
-      const app = await deploy((ns, isActive) => [
-        workload('StatefulSet', ns, 'db', Number(isActive)),
-        workload('DaemonSet', ns, 'agent', undefined),
-      ]);
-      const entries =
-        stage === 'data' ? { traffic: [], data: [{ name: 'db', covers: ['StatefulSet/db'] }] } : {};
-      await createApplication({ namespaces: [app], ...entries });
-      await awaitReason('ChecksPassed');
-      const run = await stack.execute('shop-to-site-b');
-      await stack.until(run, ({ status }) => status?.waitingFor === 'Approval');
-      for (const kube of [a, b]) await kube.create(workload('Deployment', app, 'pay', kube === a ? 2 : 0));
-
-      const { status, metadata } = await finish(run);
-      test
-        .expect(status)
-        .toMatchObject({ phase: 'Failed', message: test.expect.stringContaining('deployed after the stop') });
-      const repeatActions = [...status.message.matchAll(/--repeat (\S+)/g)].map(([, position]) => position);
-      const again = { continueExecutionRef: metadata.name, repeatActions, reason: 'a release' };
-      const continued = await finish(await stack.execute('shop-to-site-b', again));
-      if (stage === 'data') test.expect(continued.status.message).toContain('so begin again');
-      expectSuccess(stage === 'data' ? await finish(await stack.execute('shop-to-site-b')) : continued);
-      test.expect(await readStates(app)).toEqual([
-        { db: 0, pay: 0 },
-        { db: 1, pay: 2 },
-      ]);
-    },
-  );
-
-  it('begins again, and owes its stop, if the old site was restarted and then lost [O12.17] [O13.7]', async (test) => {
-    const { stack, createApplication, awaitReason, finish, surveyNow, listRuns, setLost, expectSuccess } =
-      await open(test);
+  it('does not leave behind a workload that is released while the data waits [S18.12]', async (test) => {
+    const { expect } = test;
+    const { stack, createApplication, awaitReason, finish, expectSuccess } = await open(test);
     const app = await deploy((ns, isActive) => [
       workload('StatefulSet', ns, 'db', Number(isActive)),
-      cronJob(ns, 'purge', !isActive),
+      workload('DaemonSet', ns, 'agent', undefined),
     ]);
     await createApplication({
       namespaces: [app],
@@ -423,32 +410,80 @@ describe.concurrent('a move', { timeout: 600_000 }, () => {
       data: [{ name: 'db', covers: ['StatefulSet/db'] }],
     });
     await awaitReason('ChecksPassed');
-    await finish(await stack.execute('shop-to-site-b'), 'data');
-    await awaitReason('MoveUnfinished');
-    await merge(a, workload('StatefulSet', app, 'db', 0), { spec: { replicas: 1 } });
-    await surveyNow();
-    await setLost('site-a', true);
+    const run = await stack.execute('shop-to-site-b');
+    await stack.until(run, ({ status }) => status?.waitingFor === 'Approval');
+    const orders = (annotations = {}) => custom('ScaledJob', app, 'orders', {}, annotations);
+    for (const kube of [a, b]) {
+      await kube.create(workload('Deployment', app, 'pay', kube === a ? 2 : 0));
+      await kube.create(orders(kube === a ? {} : { [PAUSE]: 'true' }));
+    }
 
-    const flags = [
-      '--to',
-      'site-b',
-      '--run-mode',
-      'Emergency',
-      '--name',
-      'urgent',
-      '--yes',
-      '-n',
-      stack.namespace,
-    ];
-    test.expect((await drover('failover', 'shop', ...flags)).code).toBe(0);
-    expectSuccess(await finish({ metadata: { name: 'urgent', namespace: stack.namespace } }));
-    // This shows no move back.
-    await merge(b, cronJob(app, 'purge', true), { spec: { suspend: true } });
-    await setLost('site-a', false);
-    await poll(async () => (await readState(a, app)).db === 0);
-    await listRuns();
-    test.expect(await readStates(app)).toEqual([0, 1].map((db) => ({ db, purge: false })));
+    expect((await finish(run)).status.message).toMatch(
+      /ScaledJob\/orders, .*Deployment\/pay has started since the stop/,
+    );
+    const continued = await finish(
+      await stack.execute('shop-to-site-b', { continueExecutionRef: run.metadata.name }),
+    );
+    expect(continued.status.message).toContain('so begin again');
+    await drover('failover', 'shop', '--to', 'site-b', '--name', 'again', '--yes', '-n', stack.namespace);
+    expectSuccess(await finish({ metadata: { name: 'again', namespace: stack.namespace } }));
+    expect(await readStates(app)).toMatchObject([
+      { db: 0, pay: 0 },
+      { db: 1, pay: 2 },
+    ]);
+    expect((await readBoth(orders())).map(({ metadata }) => metadata.annotations?.[PAUSE])).toEqual([
+      'true',
+      undefined,
+    ]);
   });
+
+  it.for(['cancelled', 'preempted'])(
+    'owes its stop if the old site was restarted and then lost, after a move that is %s [O12.17] [O13.7]',
+    async (end, test) => {
+      const { stack, createApplication, awaitReason, finish, surveyNow, listRuns, setLost, expectSuccess } =
+        await open(test);
+      const app = await deploy((ns, isActive) => [
+        workload('StatefulSet', ns, 'db', Number(isActive)),
+        cronJob(ns, 'purge', !isActive),
+      ]);
+      await createApplication({
+        namespaces: [app],
+        traffic: [],
+        data: [{ name: 'db', covers: ['StatefulSet/db'] }],
+      });
+      await awaitReason('ChecksPassed');
+      const first = await stack.execute('shop-to-site-b');
+      await stack.until(first, ({ status }) => status?.waitingFor === 'Approval');
+      await merge(a, workload('StatefulSet', app, 'db', 0), { spec: { replicas: 1 } });
+      if (end === 'cancelled') {
+        await finish(first, 'data');
+        await surveyNow();
+      }
+      await setLost('site-a', true);
+
+      const flags = [
+        '--to',
+        'site-b',
+        '--run-mode',
+        'Emergency',
+        '--name',
+        'urgent',
+        '--yes',
+        '-n',
+        stack.namespace,
+      ];
+      test
+        .expect((await drover('failover', 'shop', ...flags, '--preempt', '--reason', 'it is down')).code)
+        .toBe(0);
+      expectSuccess(await finish({ metadata: { name: 'urgent', namespace: stack.namespace } }));
+      // This shows no move back.
+      await merge(b, cronJob(app, 'purge', true), { spec: { suspend: true } });
+      await setLost('site-a', false);
+      await poll(async () => (await readState(a, app)).db === 0);
+      await listRuns();
+      test.expect(await readStates(app)).toEqual([0, 1].map((db) => ({ db, purge: false })));
+    },
+  );
 
   it('cannot be drilled, so no drill asks to switch its traffic [O13.1]', async (test) => {
     const { expect } = test;

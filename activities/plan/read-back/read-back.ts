@@ -8,7 +8,6 @@ import { notChecked, toReadings } from '../../../api/plan/read-back/readings.js'
 import type { Comparison, Reading, WritingAction } from '../../../api/plan/read-back/types.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import { parsePosition } from '../../../api/plan/steering/request.js';
-import type { Action } from '../../../api/plan/types.js';
 import { writesToOwnCluster } from '../../../api/plan/undo/other-cluster.js';
 import { describeKey } from '../../../kube/object.js';
 import { mapWithLimit, forEachWithLimit } from '../../../runtime/concurrency.js';
@@ -38,7 +37,6 @@ import { forecastLosses, forecastUndos } from './undo-forecast.js';
 import { isNamespace } from '../../../api/plan/undo/contents.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import { compareWithLive, describeObject, repeatCheck } from './live-site.js';
-import { readNewcomers } from './newcomers.js';
 import { probeTarget } from './probe.js';
 import { isStopped } from '../../../api/plan/effects/stops.js';
 
@@ -50,7 +48,7 @@ export interface ReadBackDeps extends TargetDeps {
 
 /** An action with its records. One of another site has no cluster, because only that site's workers may connect. */
 type LoadedAction = { source: WritingAction; site: string | undefined } & (
-  | { action: Action; cluster: ActionCluster; writes: RecordedWrite[]; readings: Reading[] }
+  | { cluster: ActionCluster; writes: RecordedWrite[]; readings: Reading[] }
   | { cause: string }
 );
 
@@ -103,17 +101,9 @@ export async function readBack(
   const groups = groupByObject(actions).filter(
     (group) => !deletesNamespace || !isDeletedWithNamespace(group, actions),
   );
-  const isInEffect = input.expects === 'written' && input.isPreview !== true;
-  const newcomers = isInEffect
-    ? readNewcomers(
-        actions.filter((one) => 'writes' in one),
-        explain,
-      )
-    : Promise.resolve([]);
   await forEachWithLimit(groups, CONCURRENCY, async (group) => {
     readings.push(...(await readObject(group, context)));
   });
-  readings.push(...(await newcomers));
   const sites = site === undefined ? new Set(actions.flatMap((one) => one.site ?? [])) : [];
   const elsewhere = [...sites].map((name) => ({ site: name, readings: toReadings(listUnread(name)) }));
   return { site, readings: toReadings(readings), elsewhere };
@@ -164,7 +154,7 @@ async function loadAction(source: WritingAction, context: Context): Promise<Load
         cluster: cluster.host || undefined,
         ...(source.isCheck && (await repeatCheck({ run, source, body }, cluster, context))),
       };
-      return { source, site, action: body.action, writes: [], cluster, readings: isLive ? [reading] : [] };
+      return { source, site, writes: [], cluster, readings: isLive ? [reading] : [] };
     }
     if (context.input.isPreview === true && body.action.accept !== undefined) {
       const view = {
@@ -184,7 +174,6 @@ async function loadAction(source: WritingAction, context: Context): Promise<Load
     return {
       source,
       site,
-      action: body.action,
       writes,
       cluster,
       readings: await readMissing(source, found?.state, cluster, context),

@@ -12,14 +12,14 @@ import { SCALABLE_TYPES, SWITCHED_TYPES } from '../workloads.js';
 /** `Kind/name` or `namespace/Kind/name`. */
 export const OBJECT_ENTRY = /^([a-z0-9][a-z0-9-]*\/)?[A-Z][A-Za-z0-9]*\/[^/\s]+$/;
 
-const OPERATIONS = ['Stop', 'Start', 'SuspendGitOps'] as const;
+const OPERATIONS = ['Stop', 'Start', 'ConfirmStopped', 'SuspendGitOps'] as const;
 
 const workloadsActionSchema = z
   .object({
     operation: z
       .enum(OPERATIONS)
       .describe(
-        'Stop or Start. SuspendGitOps does only what both do first in an Emergency run of an application.',
+        'Stop or Start. ConfirmStopped fails if a Stop would change anything. SuspendGitOps does only what both do first in an Emergency run of an application.',
       ),
     namespaces: z.array(z.string().min(1).max(253)).min(1).max(64).describe('Namespaces of the workloads.'),
     exclude: z
@@ -52,6 +52,7 @@ export const workloads = {
   targetable: true,
   timeoutMs: 900_000,
   names: { application: 'subdomain' },
+  changesNothing: ({ operation }) => operation === 'ConfirmStopped',
   check: checkWorkloads,
   refusals: checkWorkloadsPolicy,
   summary: summarizeWorkloads,

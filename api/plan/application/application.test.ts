@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { buildView } from '../../view-models.js';
 import { at, sampleAction, sampleStage } from '../testing/sample-runs.js';
 import { validatePlan, validateWorkflow } from '../validate/index.js';
-import { checkMove, hasRestarted } from './moves.js';
+import { checkMove, findRestartedSite } from './moves.js';
 import { APPLICATION_TYPE } from './names.js';
 import { buildMoveDefinitions } from './plans.js';
 import { checkNamespaceClaim, judgeApplication } from './ready.js';
@@ -114,6 +114,7 @@ describe('the plans of an application', () => {
       'check: shop-move-check',
       'stop: shop-move-stop',
       'data: shop-move-data,promote',
+      'recheck: shop-move-recheck',
       'start: shop-move-start',
       'traffic: shop-move-traffic',
     ]);
@@ -280,7 +281,9 @@ describe('a release that starts a workload at the wrong site', () => {
 
   it('adds one to a move that has stopped halfway [O13.5]', () => {
     const halfway = move(HEALTHY, 'b', 'Failed', { stop: {}, data: {} });
-    const status = survey(halfway, 20, site('a', { ...IDLE, pay: 2 }), site('b', { ...IDLE, pay: 0 }));
+    const status = survey(halfway, 20, site('a', { ...IDLE, pay: 2 }), site('b', { ...IDLE, pay: 0 }), {
+      source: 'a',
+    });
     expect(countsOf(status)).toEqual({ ...LIVE, pay: 2 });
   });
 });
@@ -294,8 +297,13 @@ it('remembers that the old site has run again, until a run stops it anew [O13.7]
     move(restarted, 'b', 'Failed', { stop: { carriedOver: 'first' } }),
     move(restarted, 'b', 'Failed', { stop: {} }),
   ];
-  expect(states.map((status) => hasRestarted(shop(status), 'b'))).toEqual([false, true, true, false]);
-  expect(hasRestarted(shop(restarted), 'a')).toBe(false);
+  expect(states.map((status) => findRestartedSite(shop(status)))).toEqual([undefined, 'a', 'a', undefined]);
+  const data = [{ name: 'db', covers: [], workflowRef: { name: 'copy' } }];
+  const moved = shop({ ...restarted, activeSite: 'b' }, { data });
+  for (const to of ['a', 'b'])
+    expect(listOverwriteRisks(moved, { metadata: { name: 'plan' } }, to)).toMatchObject([
+      { entry: 'PlanNotReady:plan/data/db' },
+    ]);
 });
 
 describe('the active site', () => {

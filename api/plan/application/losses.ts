@@ -108,18 +108,6 @@ export function withRunningElsewhere(
   return withItems(active, items);
 }
 
-/** A release may reach both sites in the middle of a move, and start a new workload at either. */
-export function addReleased(
-  inventory: InventoryContents,
-  sites: readonly InventoryContents[],
-): InventoryContents {
-  const [items, deployed] = [indexItems(inventory), sites.map(indexItems)];
-  for (const [subject, item] of deployed.flatMap((site) => [...site]))
-    if (isLive(item) && !items.has(subject) && deployed.every((site) => site.has(subject)))
-      items.set(subject, item);
-  return withItems(inventory, items);
-}
-
 /** For a site that shows only a part of the application. A release or an autoscaler may still add to it. */
 export function extendInventory(inventory: InventoryContents, active: InventoryContents): InventoryContents {
   const items = indexItems(inventory);

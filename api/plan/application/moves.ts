@@ -3,6 +3,7 @@ import { LABELS } from '../../core/group.js';
 import type { ObjectMeta } from '../../core/schema.js';
 import { shortenDnsLabel } from '../naming.js';
 import type { PlanRefusal } from '../reasons.js';
+import type { DRPlanExecution } from '../types.js';
 import type { DRApplication, SiteStatus } from './schema.js';
 
 const MAX_NAME_LENGTH = 63;
@@ -34,10 +35,18 @@ export const runsWholeApplication = ({ status }: Pick<DRApplication, 'status'>, 
     ({ name, state, partial }) => name === site && state === 'Running' && partial !== true,
   ) === true;
 
-/** Whether the site that an unfinished move to `to` has stopped has run again since. */
-export const hasRestarted = (application: DRApplication, to: string): boolean =>
-  application.status?.move?.restarted === true &&
-  application.status.move.stopped === findOtherSite(application, to);
+/** The site that an unfinished move has stopped, if it has run again since. Either site may then have the newer data. */
+export const findRestartedSite = ({ status }: DRApplication): string | undefined =>
+  status?.move?.restarted === true ? status.move.stopped : undefined;
+
+/** Whether the data that an attempt has moved to `to` may be old, and that site has not served with it. */
+export function isOvertaken(application: DRApplication, to: string, { status }: DRPlanExecution): boolean {
+  const hasStarted = status?.stageStatuses?.find(({ name }) => name === 'start')?.phase === 'Succeeded';
+  return (
+    findRestartedSite(application) === findOtherSite(application, to) &&
+    !(hasStarted && findSiteState(application, to) === 'Running')
+  );
+}
 
 /** Refuses a move to where the application already runs alone. In any doubt, either direction is allowed (O13.6). */
 export function checkMove(application: DRApplication, to: string): PlanRefusal | undefined {

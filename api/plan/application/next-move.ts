@@ -3,7 +3,7 @@ import { buildContinuationSpec, checkContinuable } from '../continuation.js';
 import { earlierExecutionOf, hasStarted, isOpenRun, startedAt } from '../runs/links.js';
 import { hasRecovered } from '../runs/owed-steps.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
-import { checkMove, hasRestarted, movePlanName } from './moves.js';
+import { checkMove, isOvertaken, movePlanName } from './moves.js';
 import type { DRApplication } from './schema.js';
 
 export interface Move {
@@ -77,7 +77,7 @@ export function decideNextMove(move: Move, { runMode, preempt, reason }: MoveReq
   const isUnseen = run !== undefined && !hasSeenEnd(application, run);
   // A continuation is not checked again, so an attempt that changed nothing, or whose stop is undone, is started afresh.
   if (run !== undefined && !hasRecovered(run) && (isUnseen || application.status?.move?.unfinished === true))
-    return checkContinuable(run) === undefined && !hasRestarted(application, to)
+    return checkContinuable(run) === undefined && !isOvertaken(application, to, run)
       ? buildContinuation(run)
       : start;
   if (isUnseen)

@@ -157,12 +157,22 @@ function listSteps(application: string, spec: DRApplicationSpec): Record<string,
   const suspendsEarly =
     gitOps?.syncers !== undefined &&
     listStepEntries(spec).data.some(({ workflowRef }) => workflowRef === undefined);
+  // Moving the data can take hours, in which releases still reach the old site.
+  const recheck: Action = {
+    name: 'old-site-is-stopped',
+    type: 'Workloads',
+    target: targetOf('from'),
+    when: 'runMode != "Emergency"',
+    workloads: { operation: 'ConfirmStopped', ...scope },
+  };
+  const data = listEntrySteps('data', spec);
   return {
     check: [
       { name: 'check', actions: [checkSite('new-site-answers', 'to'), ...(suspendsEarly ? [suspend] : [])] },
     ],
     stop: [{ name: 'stop', actions: [stop] }],
-    data: listEntrySteps('data', spec),
+    data,
+    recheck: data.length === 0 ? [] : [{ name: 'recheck', actions: [recheck] }],
     start: [{ name: 'start', actions: [start, guard] }],
     traffic: listEntrySteps('traffic', spec),
   };

@@ -8,7 +8,7 @@ import { flatMapActions } from '../status-actions.js';
 import type { ActionStatus, DRPlan, DRPlanExecution, ExecutionRecord } from '../types.js';
 import { isPassive, mayHaveEffect } from '../undo/action-effect.js';
 import { applyLosses } from './losses.js';
-import { findDestination, findOtherSite, hasRestarted } from './moves.js';
+import { findDestination, findOtherSite, findRestartedSite, isOvertaken } from './moves.js';
 import type { DRApplication, DRApplicationStatus } from './schema.js';
 
 /** An entry of the history of the plan that moves the application to `to`. */
@@ -31,18 +31,20 @@ export const isNewPlannedRun = ({ spec }: DRPlanExecution): boolean =>
 export const hasMovedData = (run: DRPlanExecution | undefined): boolean =>
   run?.status?.stageStatuses?.find(({ name }) => name === 'data')?.phase === 'Succeeded';
 
-/** The data is at the active site, so a move to that site would have its workflows replace it with an older copy (O13.7). */
+/** The newest data is at the active site or at a restarted one, so the workflows of a move to it may replace that (O13.7). */
 export function listOverwriteRisks(application: DRApplication, plan: DRPlan, to: string): Risk[] {
   const { spec, status } = application;
-  if (status?.activeSite !== to) return [];
+  const restarted = findRestartedSite(application);
+  if (status === undefined || (status.activeSite !== to && restarted !== to)) return [];
   const instead =
     status.move?.unfinished === true
       ? `continue or revert execution "${status.move.execution}"`
       : 'start and stop the workloads by hand';
   const from = findOtherSite(application, to);
-  const refusal = hasRestarted(application, to)
-    ? `the data has moved to ${to}, but ${from} has run again since; this move replaces the data of ${to} with that of ${from}, so check which is newer`
-    : `the data is at ${to} already, and this move would replace it with that of ${from}; to keep it, ${instead}`;
+  const refusal =
+    restarted !== undefined
+      ? `${restarted} has run again since a move stopped it, and this move replaces the data of ${to} with that of ${from}; check which is newer`
+      : `the data is at ${to} already, and this move would replace it with that of ${from}; to keep it, ${instead}`;
   return (spec.data ?? [])
     .filter(({ workflowRef }) => workflowRef !== undefined)
     .map(({ name }) => ({
@@ -142,16 +144,11 @@ function findStop(
   return stops.length > 0 ? { stopped: findOtherSite(application, to) } : { stopped, restarted };
 }
 
-/**
- * Once the old site has run again, the data that an attempt has moved may be old, and its stop no longer holds (O13.7).
- * If it has also started the new site, that one may have the newer data.
- */
+/** For the continuation of an attempt (O13.7). */
 export function listRestartRisks(application: DRApplication, plan: DRPlan, earlier: DRPlanExecution): Risk[] {
   const { name, namespace } = application.metadata;
   const to = findDestination(application, plan.metadata.name) ?? '';
-  const hasStarted =
-    earlier.status?.stageStatuses?.find((stage) => stage.name === 'start')?.phase === 'Succeeded';
-  if (!hasRestarted(application, to) || hasStarted) return [];
+  if (!isOvertaken(application, to, earlier)) return [];
   const refusal = `${findOtherSite(application, to)} has run again since "${earlier.metadata.name}" stopped it, so begin again: drover failover ${name} --to ${to} -n ${namespace}`;
   return [{ entry: formatRisk('PlanNotReady', `${plan.metadata.name}/stop`), refusal }];
 }

@@ -4,7 +4,6 @@ import { countOf, truncateWithEllipsis } from '../../core/text.js';
 import { withoutRegistry } from '../workloads.js';
 import { MAX_INVENTORY_ITEMS, type InventoryContents, type SiteSurvey } from './inventory.js';
 import {
-  addReleased,
   applyLosses,
   dropRemoved,
   extendInventory,
@@ -64,7 +63,7 @@ const isPartial = (inventory: InventoryContents | undefined, reading: SiteReadin
   !runsAllOf(inventory, reading.survey.contents);
 
 /** `takenAt` stays, because an Emergency run also starts what is newer than that. */
-function followReleases(
+function withoutRemoved(
   status: DRApplicationStatus,
   { readings, hasSwitch }: SurveyResult,
 ): DRApplicationStatus {
@@ -72,17 +71,15 @@ function followReleases(
   if (inventory === undefined || sites.length < readings.length) return status;
   // Between a Stop and a Start, a switch may leave both sites without the workloads.
   if (hasSwitch === true && !readings.some((reading) => findState(reading) === 'Running')) return status;
-  const kept = dropRemoved(inventory, sites);
-  const contents = status.move?.unfinished === true ? addReleased(kept, sites) : kept;
-  const listSubjects = (of: InventoryContents): string => [...indexItems(of).keys()].join();
-  return listSubjects(contents) === listSubjects(inventory)
+  const contents = dropRemoved(inventory, sites);
+  return indexItems(contents).size === indexItems(inventory).size
     ? status
     : { ...status, inventory: { ...inventory, ...contents } };
 }
 
 export function recordSurvey(earlier: DRApplicationStatus, result: SurveyResult): DRApplicationStatus {
   const { readings, startedAt } = result;
-  const status = followReleases(earlier, result);
+  const status = withoutRemoved(earlier, result);
   const readingOf = (name: string | undefined): SiteReading | undefined =>
     readings.find(({ site }) => site === name);
   const isOnBoth = readings.every((reading) => findState(reading) === 'Running');

@@ -27,6 +27,7 @@ const VERBS = new Map([
   ['Delete', 'Deletes'],
   ['Stop', 'Stops'],
   ['Start', 'Starts'],
+  ['ConfirmStopped', 'Checks the stop of'],
   ['SuspendGitOps', 'Suspends what would undo a move of'],
 ]);
 

@@ -5,6 +5,7 @@ import { applyLosses, indexItems, isLive } from '../../../api/plan/application/l
 import {
   findDestination,
   findOtherSite,
+  findRestartedSite,
   findSiteState,
   movePlanName,
   runsWholeApplication,
@@ -118,6 +119,8 @@ export function listRevertRisks(
       : `${to} was the active site before this run, and a revert would make it ${from}, so finish the move instead: ${formatRun(to)}`;
   };
   const findDataRefusal = ({ position }: PlacedAction): string | undefined => {
+    if (findRestartedSite(application) === from)
+      return `the data had moved to ${to}, and ${from} has run again since; a revert keeps the data of ${from}, so check that it is the newer`;
     if (hasMovedData(target))
       return withFailback(
         `the data has moved to ${to}, and a revert would start ${from} without what was written since`,

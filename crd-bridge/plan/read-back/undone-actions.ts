@@ -1,5 +1,6 @@
 /** Finds the successful actions of a run whose writes another client has undone (S14.10, S14.12, S14.14). */
 import { formatTruncatedList } from '../../../api/core/text.js';
+import { findOwningApplication } from '../../../api/plan/application/moves.js';
 import { findOverwrites, type RunWrites } from '../../../api/plan/effects/ends.js';
 import type { Reading, Readings, UndoneAction } from '../../../api/plan/read-back/types.js';
 import { isOpenRun, listPartLinks } from '../../../api/plan/runs/links.js';
@@ -160,7 +161,30 @@ export async function readUndoneBeforeContinuation(
 ): Promise<UndoneAction[]> {
   if (hasRecovered(predecessor) || isOpenRun(predecessor)) return [];
   const options = { occasion: `continue ${metadata.uid}`, isEmergency: spec.runMode === 'Emergency' };
-  return (await readUndoneActions(deps, [predecessor], options)).flat();
+  const undone = (await readUndoneActions(deps, [predecessor], options)).flat();
+  const stops = options.isEmergency ? listStopsOfMove(deps, predecessor) : [];
+  return [...undone, ...stops.filter(({ at }) => !undone.some((one) => one.at === at))];
+}
+
+/** A site that is lost now may have run again since its stop. So a move stops it once more, or owes that (O13.7). */
+function listStopsOfMove(
+  { caches }: ReadBackDeps,
+  { metadata, spec, status }: DRPlanExecution,
+): UndoneAction[] {
+  const plan = caches.plans.get(metadata.namespace, spec.planRef);
+  if (plan === undefined || findOwningApplication(plan) === undefined) return [];
+  const detail = 'the old site may have run again';
+  return listPlacedActions(status?.stageStatuses ?? [])
+    .filter(
+      (one) => one.path.startsWith('stop/') && one.type === 'Workloads' && one.status.phase === 'Succeeded',
+    )
+    .map(({ position: at }) => ({
+      execution: metadata.name,
+      at,
+      detail,
+      isRepeatable: true,
+      mayFence: true,
+    }));
 }
 
 /**

@@ -154,7 +154,9 @@ export class MemoryInstallation implements Installation {
       earlier.status.continuedBy = run.metadata as never;
       return this.#steps.get(earlier).map((step) => ({ ...step, status: { ...step.status, carriedOver } }));
     }
-    return this.#bridge.planOf(run).spec.stages.map(({ name: stage, workflows: [{ workflowRef }] }) => {
+    // No event happens during a run, so `recheck` would find nothing.
+    const stages = this.#bridge.planOf(run).spec.stages.filter(({ name }) => name !== 'recheck');
+    return stages.map(({ name: stage, workflows: [{ workflowRef }] }) => {
       const { name }: { name: string } = workflowRef;
       const [action] = this.#bridge.workflows.find(({ metadata }) => metadata.name === name).spec.actions;
       const site = action.target?.kubeconfigSecretRef.name.includes('from') ? otherThan(to) : to;

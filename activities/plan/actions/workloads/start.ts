@@ -188,7 +188,10 @@ async function findStopTime({ attempt }: Session): Promise<number | undefined> {
     .get<DRPlanExecution>(key, { signal })
     .catch(ignoring(isForbidden, isKindNotFound));
   const times = listActionStatuses(run?.status?.stageStatuses ?? [])
-    .filter(({ type, phase }) => type === 'Workloads' && phase === 'Succeeded')
+    .filter(
+      ({ type, phase, outputs }) =>
+        type === 'Workloads' && phase === 'Succeeded' && outputs?.priorRef !== undefined,
+    )
     .map(({ completionTime }) => Date.parse(completionTime ?? '') || 0);
   return Math.max(0, ...times) || undefined;
 }

@@ -133,6 +133,22 @@ function concludeStop(site: Site, changes: readonly Change[], { notes }: Session
   };
 }
 
+/** A person or a release may have started something since the Stop (S18.12). */
+export async function confirmStopped(session: Session): Promise<AttemptResult> {
+  const running = planStop(await session.read()).flatMap(({ object, isNeeded }) =>
+    isNeeded ? formatName(object) : [],
+  );
+  if (running.length === 0) return { kind: 'succeeded', message: 'nothing runs' };
+  const advice =
+    session.attempt.action.workloads?.application === undefined
+      ? 'stop that, and continue the run'
+      : 'repeat "drover failover", which begins again';
+  return refuseAction(
+    'StillRunning',
+    `${formatNames(running)} has started since the stop, and may have changed data; ${advice}`,
+  );
+}
+
 type PodWaiter = (site: Site, pods: readonly SitePod[], jobs: Site['jobs']) => Promise<Site | Obstacle>;
 
 /** The waiter returns the next reading of the site, or why the time is up. */

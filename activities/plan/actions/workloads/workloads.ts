@@ -38,7 +38,7 @@ import type { Session } from './session.js';
 import { formatName } from './site.js';
 import type { Site } from './site.js';
 import { describeDefaults, describeMissing } from './start.js';
-import { createPodWaiter } from './stop.js';
+import { confirmStopped, createPodWaiter } from './stop.js';
 import { askSyncers, maySuspend, suspendBeforeMove } from './syncers.js';
 
 export const workloadsHandler: Handler & Required<Pick<Handler, 'capture' | 'writes'>> = {
@@ -61,11 +61,12 @@ export const workloadsHandler: Handler & Required<Pick<Handler, 'capture' | 'wri
     ),
 };
 
-/** Nothing resumes a syncer, so a suspension has neither a record nor an undo. */
-const onlySuspends = ({ action }: Attempt): boolean => action.workloads?.operation === 'SuspendGitOps';
+/** Nothing resumes a syncer, so a suspension has neither a record nor an undo, like a check. */
+const hasNoRecord = ({ action }: Attempt): boolean =>
+  ['SuspendGitOps', 'ConfirmStopped'].includes(action.workloads?.operation ?? '');
 
 async function writes(attempt: Attempt): Promise<PlannedWrites> {
-  if (onlySuspends(attempt)) return { ok: true, tasks: [] };
+  if (hasNoRecord(attempt)) return { ok: true, tasks: [] };
   const session = openSession(attempt, await readApplication(attempt));
   const { changes, switched, start, obstacle } = await readPlan(session);
   if (obstacle !== undefined) return { ok: false, ...obstacle };
@@ -82,7 +83,7 @@ async function writes(attempt: Attempt): Promise<PlannedWrites> {
 }
 
 async function capture(attempt: Attempt): Promise<CaptureOutcome> {
-  if (onlySuspends(attempt)) return { kind: 'none' };
+  if (hasNoRecord(attempt)) return { kind: 'none' };
   const earlier =
     attempt.task.resume && (await attempt.priors.find(forwardOwner(attempt), undefined, { byDigest: false }));
   // The record of an earlier attempt stays. The action adds to it what it finds when it runs.
@@ -127,7 +128,8 @@ async function run(attempt: Attempt): Promise<AttemptResult> {
 }
 
 async function perform(session: Session): Promise<AttemptResult> {
-  if (onlySuspends(session.attempt)) {
+  if (session.attempt.action.workloads?.operation === 'ConfirmStopped') return confirmStopped(session);
+  if (hasNoRecord(session.attempt)) {
     const failures = maySuspend(session) ? await suspendBeforeMove(await session.read(), session) : [];
     return { kind: 'succeeded', message: [...session.notes, ...failures].join('; ') || 'nothing to suspend' };
   }
@@ -150,8 +152,12 @@ async function perform(session: Session): Promise<AttemptResult> {
 }
 
 async function undo(attempt: Attempt): Promise<AttemptResult> {
-  if (onlySuspends(attempt))
-    return { kind: 'skipped', reason: 'NothingToUndo', message: 'Drover does not resume a syncer' };
+  if (hasNoRecord(attempt))
+    return {
+      kind: 'skipped',
+      reason: 'NothingToUndo',
+      message: 'it has changed no workload, and Drover resumes no syncer',
+    };
   const recorded = await loadRecordedState(attempt);
   if (!recorded.ok) return refusalResult({ reason: recorded.reason, message: recorded.message });
   const { task, action } = attempt;

@@ -1,6 +1,6 @@
 /** `drover failover`, for one application and for all that leave a site (O12.17). */
 import { countOf } from '../../../../api/core/text.js';
-import { findOtherSite, findSiteState } from '../../../../api/plan/application/moves.js';
+import { findOtherSite, findSiteState, movePlanName } from '../../../../api/plan/application/moves.js';
 import { APPLICATION_KIND_NAME, APPLICATION_TYPE } from '../../../../api/plan/application/names.js';
 import { decideNextMove } from '../../../../api/plan/application/next-move.js';
 import type { Move, MoveRequest, NextMove } from '../../../../api/plan/application/next-move.js';
@@ -50,6 +50,13 @@ export async function moveApplication(
     { application, to, runs: [] },
   ]);
   const next = decideNextMove(move, options);
+  // The last survey may be five minutes old, and a Planned run decides by a new one.
+  if (
+    next.kind === 'there' &&
+    options.runMode !== 'Emergency' &&
+    findSiteState(application, findOtherSite(application, to)) === 'Stopped'
+  )
+    return executePlanCommand(context, movePlanName(name, to), options);
   if ('message' in next) throw new CliError(oneLine(next.message));
   if (next.kind !== 'moving')
     assertModeIsClear([move], options, (flag) =>
