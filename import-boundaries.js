@@ -31,7 +31,7 @@ const LAYERS =
     ' ',
   );
 
-const BASE = ['api', 'kube', 'runtime', 'shared/records'];
+const BASE = ['api', 'kube', 'runtime', 'shared/records', 'shared/lookups'];
 const RUNNER_PROTOCOL = 'shared/terraform/operation';
 const MIGRATION_SHARED = 'activities/migration/shared';
 /** What the hub agent and the gateway have in common. */
@@ -59,6 +59,7 @@ export const ALLOWED_IMPORTS = {
   kube: ['api/core'],
   runtime: [],
   'shared/records': ['api/core', 'kube'],
+  'shared/lookups': ['api', 'kube'],
   workflows: ['api'],
   activities: [...BASE, ...CONTRACTS, ...SEALS, RUNNER_PROTOCOL],
   worker: [...BASE, RUNNER_PROTOCOL, 'workflows', 'activities'],
@@ -101,7 +102,6 @@ export const ALLOWED_IMPORTS = {
     'activities/core/egress.ts',
     'activities/plan/preflight',
     'activities/plan/actions/workloads',
-    'crd-bridge/plan/objectives/replication-lag.ts',
     'activities/plan/actions/clusternet/child-cluster.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
     'restore',

@@ -49,6 +49,9 @@ export type { DrillCoverage, DrillFence, DrillMode, DrillSpec } from './schema/d
 export type { Intervention, ParamOverride } from './schema/steering.js';
 export type { AbandonedAction, Preemption, Unreachable } from './schema/outage.js';
 export type { StepCounts } from './schema/readiness.js';
+export type { LagRequest } from './objectives/lag.js';
+export type { RpoStatus } from './schema/objectives.js';
+export type { Probe } from './application/probes.js';
 export type { SiteReading } from './application/survey.js';
 export type { Declarations } from './application/inventory.js';
 export type { Coverage } from './schema/coverage.js';

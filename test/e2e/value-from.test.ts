@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { lookUpValue } from '../../crd-bridge/plan/start/look-up-value.js';
+import { lookUpValue } from '../../shared/lookups/look-up-value.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import { clusterToken } from '../support/tokens.js';

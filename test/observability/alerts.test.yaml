@@ -491,7 +491,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: The readiness of an application is unknown
-              description: There is no recent survey or check for 2 of the applications, so a failover may use an old inventory.
+              description: There is no recent survey, check or age of the data for 2 of the applications.
               runbook_url: docs/operate/runbooks.md#droverapplicationunknown
       - alertname: DroverOldSiteNotStopped
         eval_time: 2m

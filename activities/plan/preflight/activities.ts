@@ -15,6 +15,7 @@ import type { ActivityDeps } from '../deps.js';
 import { checkSnapshot, checkSnapshotRisks } from './check-snapshot.js';
 import type { SnapshotCheckDeps } from './check-snapshot.js';
 import { createSiteReader } from './read-sites.js';
+import { createLagReader } from './target-lag.js';
 import type { WorkspaceInspector } from './preflight-workspace.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 
@@ -36,6 +37,7 @@ export function createPreflightActivities(
     confirmIdentity: createIdentityCheck(),
   };
   const readSites = createSiteReader(checkDeps);
+  const readLag = createLagReader(checkDeps);
   const findSealProblem = (run: RunIdentity): Promise<string | undefined> =>
     verifier.run(run, 0).then(
       () => undefined,
@@ -55,10 +57,10 @@ export function createPreflightActivities(
       checkSnapshotRisks(task, checkDeps, async (run) => (await findSealProblem(run)) === undefined),
     async checkReadiness(input) {
       await assertSealedInput(input, { sealer, purpose: 'readiness', covered: sealedReadinessInput });
-      const { run, survey, nestedKinds } = input;
-      const outcome = await (survey === undefined
-        ? checkSnapshot(run, checkDeps, 'readiness', nestedKinds)
-        : readSites(run, survey));
+      const { run, survey, lag, nestedKinds } = input;
+      const outcome = await ((survey && readSites(run, survey)) ??
+        (lag && readLag(run, lag)) ??
+        checkSnapshot(run, checkDeps, 'readiness', nestedKinds));
       return { outcome, seal: sealer.seal('readiness', sealedReadinessResult(input.workflowId, outcome)) };
     },
   };

@@ -5,9 +5,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { pino } from 'pino';
 import { isStepType } from '../../../api/plan/actions/traits.js';
-import { fieldManager, idempotencyKey } from '../../../api/plan/naming.js';
 import { describeLiteralPlaceholder, placeholderIn } from '../../../api/plan/template/parameters.js';
 import type { Policy } from '../../../api/plan/policy.js';
 import { RenderError } from '../../../api/plan/template/render.js';
@@ -19,7 +17,6 @@ import { positionOf } from '../../../api/plan/undo/undo.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 import { HANDLERS } from '../actions/index.js';
 import { acceptedFinding, problemFinding, untriedFinding, warningFinding } from '../../core/finding.js';
@@ -29,7 +26,6 @@ import type { Attempt } from '../attempt/handler.js';
 import { fromKubeError } from '../../core/kube-errors.js';
 import { preflightWorkspace } from './preflight-workspace.js';
 import { dryRunActionWrites, warnIfNoFieldValidation } from './preflight-writes.js';
-import type { Refusal } from '../../../api/core/refusal.js';
 import type { TriedStep } from './further-checks.js';
 import { checkPodQuota } from './pod-quota.js';
 import { listPredictedCrds, predictTask } from './predicted.js';
@@ -39,7 +35,7 @@ import type { PlannedStep } from '../../../api/plan/forecast/planned-steps.js';
 import type { TargetConnector } from '../attempt/target.js';
 import { createTargetConnector } from '../attempt/target.js';
 import { findMoveAction } from '../gitops/move-steps.js';
-import { NO_PRIOR_STORE } from '../objects/prior-store.js';
+import { buildCheckAttempt, connectAttempt } from './check-attempt.js';
 import { isTolerated, tolerate, toleratedCheckMs, warnOfToleratedOutputs } from './tolerated.js';
 import type { CloudIdentity } from '../cloud/identity.js';
 import { checkCloudIdentity } from './cloud-identity.js';
@@ -194,8 +190,9 @@ async function checkStep(step: PlannedStep, pass: Pass): Promise<ActionPreflight
   const untried = explainUntried(step, pass);
   if (untried === undefined) {
     result.findings.push(...warnOfToleratedOutputs(body, step.siblings, snapshot));
-    await withBoundedSignal(pass.signal, checkMsOf(body.action, snapshot), (signal) =>
-      tryAction(buildPreflightAttempt(pass.run, at, body, { ...pass, signal }), result, pass),
+    const timeoutMs = checkMsOf(body.action, snapshot);
+    await withBoundedSignal(pass.signal, timeoutMs, (signal) =>
+      tryAction(buildCheckAttempt(pass.run, at, body, { ...pass, signal, timeoutMs }), result, pass),
     );
   } else result.findings.push(untried);
   return isTolerated(body.action, snapshot) ? { ...result, findings: result.findings.map(tolerate) } : result;
@@ -258,59 +255,6 @@ function warnOfLiterals({ params }: ActionBody): PreflightFinding[] {
   });
 }
 
-function buildPreflightAttempt(
-  run: RunIdentity,
-  at: ActionTask['at'],
-  { action, params, untyped, passed, finally: isFinal, manager = '' }: ActionBody,
-  { kube, management = kube, identity, policy, cloud, signal, snapshot }: PreflightOptions,
-): Attempt {
-  return {
-    task: {
-      run,
-      at,
-      direction: 'forward',
-      round: 0,
-      name: action.name,
-      type: action.type as ActionType,
-      timeoutMs: checkMsOf(action, snapshot),
-      retry: { limit: 0, intervalMs: 0, backoffMultiplier: 1, maxIntervalMs: 0 },
-      outputs: {},
-      phases: {},
-    },
-    action,
-    scope: {
-      params,
-      ...(untyped !== undefined && { untyped }),
-      passed,
-      runPhase: isFinal && 'Succeeded',
-      planName: run.plan.name,
-      executionName: run.name,
-      operation: run.operation,
-      ...(run.mode !== undefined && { mode: run.mode }),
-      outputs: {},
-    },
-    manager: fieldManager({ planName: run.plan.name, actionName: action.name, digest: manager }),
-    key: idempotencyKey({ uid: run.uid, at, direction: 'forward', round: 0 }),
-    round: 0,
-    signal,
-    deadline: Date.now() + ACTION_MS,
-    kube,
-    identity,
-    policy,
-    cloud,
-    management,
-    priors: NO_PRIOR_STORE,
-    isRepeated: false,
-    log: pino({ level: 'silent' }),
-    beforeEffect() {
-      throw new Error('a preflight must not have side effects');
-    },
-    reportProgress: () => undefined,
-    remember: () => undefined,
-    remembered: undefined,
-  };
-}
-
 async function tryAction(local: Attempt, result: ActionPreflight, pass: Pass): Promise<void> {
   const { findings, type } = result;
   let tried: TriedStep | undefined;
@@ -322,7 +266,7 @@ async function tryAction(local: Attempt, result: ActionPreflight, pass: Pass): P
     // The step is still tried, because its writes count for the later ones once the user has accepted it.
     const moved = refuseWriteToSurvivor(local);
     if (moved !== undefined) findings.push({ ...problemFinding(moved), ...moved.outputs });
-    const attempt = await connect(local, pass.targets);
+    const attempt = await connectAttempt(local, pass.targets);
     if ('reason' in attempt) {
       findings.push(problemFinding(attempt));
       return;
@@ -365,20 +309,6 @@ async function checkWorkflowStep(
   ];
 }
 
-/** Returns the attempt with the client for the action's cluster. */
-async function connect(attempt: Attempt, targets: TargetConnector): Promise<Attempt | Refusal> {
-  const { action, kube, signal } = attempt;
-  if (action.target === undefined) return attempt;
-  const reader = { kube, namespace: attempt.task.run.plan.namespace, signal };
-  const target = await targets.open(action.target, attempt.scope, reader, attempt);
-  if ('kind' in target) return target;
-  const { hostname, port } = target.server;
-  const message = attempt.policy.refuseCluster(hostname, Number(port) || 443);
-  return message === undefined
-    ? { ...attempt, kube: target.kube, planKube: kube, identity: target.identity }
-    : { reason: 'PolicyRefused', message };
-}
-
 /** Runs the kind of preflight that the action type has, and adds its writes to `predicted`. */
 async function tryHandler(
   { attempt, handler, earlier }: TriedStep,
@@ -417,7 +347,7 @@ async function tryHandler(
   return writes.tasks;
 }
 
-function errorToFinding(error: unknown, attempt: Attempt): PreflightFinding {
+export function errorToFinding(error: unknown, attempt: Attempt): PreflightFinding {
   if (error instanceof RenderError) {
     switch (error.reason) {
       case 'UndefinedParameter':

@@ -8,7 +8,9 @@ import { withBoundedSignal } from '../../core/bounded-signal.js';
 import { surveySite } from '../actions/workloads/survey.js';
 import { openPlanAccount } from '../attempt/plan-account.js';
 import { createTargetConnector } from '../attempt/target.js';
+import { buildEmptyScope, openCheckTarget } from './check-attempt.js';
 import { monitorCheck, type SnapshotCheckDeps } from './check-snapshot.js';
+import { runProbes } from './run-probes.js';
 
 const SITE_LIMIT_MS = 30_000;
 
@@ -18,30 +20,23 @@ export function createSiteReader(
   deps: SnapshotCheckDeps,
 ): (run: RunIdentity, request: SurveyRequest) => Promise<SiteReading[]> {
   const connector = createTargetConnector(deps.egress);
-  return (run, { sites, declarations, ...scope }) =>
+  return (run, { sites, declarations, probes, ...scope }) =>
     monitorCheck(2 * SITE_LIMIT_MS, async (signal) => {
       const account = await openPlanAccount(run, signal, deps);
       if ('reason' in account) return sites.map((site) => unreadable(site, account.message));
-      const names = {
-        params: {},
-        planName: run.plan.name,
-        executionName: '',
-        operation: 'Execute',
-        outputs: {},
-      };
-      const reader = { kube: account.kube, namespace: run.namespace, signal };
+      const access = { ...account, signal, namespace: run.namespace, scope: buildEmptyScope(run.plan.name) };
       const read = async (site: string): Promise<SiteReading> => {
-        const opened = await connector
-          .open({ kubeconfigSecretRef: { name: site } }, names, reader)
-          .catch((error: unknown) => {
-            // An outage of Drover's own API server shows nothing about the site, so the activity is retried.
-            if (!(error instanceof KubeError) || isRetryable(error)) throw error;
-            return { kind: 'failed', message: error.message } as const;
-          });
-        if ('kind' in opened) return unreadable(site, opened.message);
-        const { kube, server } = opened;
-        const refused = account.policy.refuseCluster(server.hostname, Number(server.port) || 443);
-        if (refused !== undefined) return unreadable(site, refused);
+        const opened = await openCheckTarget(
+          { kubeconfigSecretRef: { name: site } },
+          access,
+          connector,
+        ).catch((error: unknown) => {
+          // An outage of Drover's own API server shows nothing about the site, so the activity is retried.
+          if (!(error instanceof KubeError) || isRetryable(error)) throw error;
+          return error;
+        });
+        if ('message' in opened) return unreadable(site, opened.message);
+        const { kube } = opened;
         return withBoundedSignal(signal, SITE_LIMIT_MS, (bounded) =>
           surveySite(kube, scope, bounded, declarations?.[site]).then(
             (survey) => ({ site, server: kube.server, survey }),
@@ -54,7 +49,11 @@ export function createSiteReader(
           ),
         );
       };
-      const readings = await Promise.all(sites.map(read));
+      const [surveyed, results] = await Promise.all([
+        Promise.all(sites.map(read)),
+        runProbes(probes?.steps ?? [], run, { ...access, egress: deps.egress, targets: connector }),
+      ]);
+      const readings = surveyed.map((one) => (one.site === probes?.site ? { ...one, probes: results } : one));
       const [first, second] = readings.flatMap((one) => ('server' in one ? one.server : []));
       if (first === undefined || first !== second) return readings;
       return sites.map((site) =>

@@ -19,6 +19,12 @@ export const APPLICATION_KIND = {
     },
     { name: 'Reason', type: 'string', jsonPath: ready('reason'), description: 'Ready reason' },
     {
+      name: 'Data-Age',
+      type: 'date',
+      jsonPath: '.status.data.lastSync',
+      description: "The most that the standby's data can be behind. Empty if unknown.",
+    },
+    {
       name: 'Surveyed',
       type: 'date',
       jsonPath: '.status.surveyedAt',

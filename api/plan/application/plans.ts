@@ -85,7 +85,8 @@ export function buildMoveDefinitions({ metadata, spec }: DRApplication): MoveDef
             { name: 'to', value: to },
           ],
           readiness: { assumeDown: [from] },
-          objectives,
+          // The application itself measures the age of its data.
+          objectives: objectives?.rto === undefined ? undefined : { rto: objectives.rto },
           notifications,
           report,
           historyLimit,
@@ -183,15 +184,19 @@ const REQUESTS = {
   traffic: { name: 'traffic-is-switched', text: 'Switch the traffic' },
 };
 
-/** Adjacent entries without a workflow share one Approval. */
-function listEntrySteps(stage: 'data' | 'traffic', spec: DRApplicationSpec): Step[] {
+/** The entries of each workflow of a stage. Adjacent ones without a workflow share one Approval. */
+export function groupEntries(stage: 'data' | 'traffic', spec: DRApplicationSpec): Entry[][] {
   const groups: Entry[][] = [];
   for (const entry of listStepEntries(spec)[stage]) {
     const last = groups.at(-1);
     if (last !== undefined && (last[0]?.workflowRef ?? entry.workflowRef) === undefined) last.push(entry);
     else groups.push([entry]);
   }
-  return groups.map((entries, index): Step => {
+  return groups;
+}
+
+function listEntrySteps(stage: 'data' | 'traffic', spec: DRApplicationSpec): Step[] {
+  return groupEntries(stage, spec).map((entries, index): Step => {
     const { workflowRef, params } = entries[0] ?? {};
     if (workflowRef !== undefined) return { workflowRef, params };
     const subjects = formatTruncatedList(

@@ -5,6 +5,7 @@ import { countOf } from '../../core/text.js';
 import { findRecoveryReady } from '../readiness/names.js';
 import type { PlanRefusal } from '../reasons.js';
 import type { DRPlan } from '../types.js';
+import { judgeSurveyedAge } from './data-age.js';
 import { findOtherSite, findSiteState, movePlanName, runsWholeApplication } from './moves.js';
 import type { DRApplication, SiteGap, SiteStatus } from './schema.js';
 import { INCOMPLETE_REASONS } from './survey.js';
@@ -62,6 +63,8 @@ export function judgeApplication(
       `the sites have not been read since ${surveyedAt}; check that a worker is running`,
     );
   const standby = findOtherSite(application, activeSite);
+  const age = judgeSurveyedAge(application, standby);
+  if (age?.state === 'Missed') return { status: 'False', reason: 'RPOMissed', message: age.message };
   const name = movePlanName(application.metadata.name, standby);
   const plan = plans.find(({ metadata }) => metadata.name === name);
   const checks = plan && findRecoveryReady(plan);
@@ -73,6 +76,7 @@ export function judgeApplication(
     (checks?.status !== 'True' || checks.observedGeneration !== plan?.metadata.generation)
   )
     return unknown('NotEvaluated', `the steps of plan "${name}" have no current readiness result`);
+  if (age?.state === 'Unknown' && age.target !== undefined) return unknown('RPOUnknown', age.message);
   const kept =
     held.length === 0
       ? ''
@@ -81,7 +85,7 @@ export function judgeApplication(
   return {
     status: 'True',
     reason: 'ChecksPassed',
-    message: `${workloads} can move from ${activeSite} to ${standby}${kept}`,
+    message: `${workloads} can move from ${activeSite} to ${standby}${age === undefined ? '' : `; ${age.message}`}${kept}`,
   };
 }
 

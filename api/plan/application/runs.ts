@@ -120,6 +120,7 @@ export function recordMove(
       inventory &&
       held && { inventory: { ...inventory, ...applyLosses(inventory, held) } }),
     activeSite,
+    data: status.data?.site === activeSite ? undefined : status.data,
     move: {
       execution: record.name,
       startTime: record.startTime,

@@ -69,7 +69,7 @@ export const applicationSpecSchema = z
       .optional()
       .describe('When many applications move together, a higher priority starts first (default 0).'),
     objectives: objectivesSpecSchema
-      .pick({ rto: true })
+      .pick({ rto: true, rpo: true })
       .optional()
       .describe('Recovery objectives of a move.'),
     exclude: objectList('Workloads and pods that a move leaves alone').optional(),
@@ -139,12 +139,31 @@ export type HeldChange = z.infer<typeof heldSchema>;
 const siteGapSchema = gapSchema.extend({ site: z.string().optional().describe('The site that has it.') });
 export type SiteGap = z.infer<typeof siteGapSchema>;
 
+const dataEntryAgeSchema = z
+  .object({
+    name: z.string().describe('Name of the entry.'),
+    lastSync: time('The site has all writes up to this time.'),
+    message: z.string().optional().describe('Why that time is unknown.'),
+  })
+  .describe('The age of one data entry.');
+export type DataEntryAge = z.infer<typeof dataEntryAgeSchema>;
+
+const dataAgeSchema = z
+  .object({
+    site: z.string().describe('The standby site, which was read.'),
+    lastSync: time('That of the oldest entry. Absent if any is unknown.'),
+    entries: z.array(dataEntryAgeSchema).max(50).describe('The data entries that are not disposable.'),
+  })
+  .describe("How new the standby's data was at the last survey.");
+export type DataAge = z.infer<typeof dataAgeSchema>;
+
 export const applicationStatusSchema = z
   .object({
     activeSite: z.string().optional().describe('The site at which the application is meant to run.'),
     sites: z.array(siteStatusSchema).max(2).optional().describe('The two sites.'),
     move: moveSchema.optional(),
     surveyedAt: time('When the last survey of the sites began. A move or a new spec clears it.'),
+    data: dataAgeSchema.optional(),
     inventory: inventorySchema.optional(),
     held: z
       .array(heldSchema)

@@ -14,6 +14,7 @@ import {
   STARTED_LISTS,
   withRunningElsewhere,
 } from './losses.js';
+import { listProbeGaps, type ProbeResult } from './probes.js';
 import {
   MAX_GAPS,
   MAX_NAMED_RUNNING,
@@ -22,9 +23,10 @@ import {
   type SiteStatus,
 } from './schema.js';
 
-export type SiteReading =
-  | { site: string; server: string; survey: SiteSurvey }
-  | { site: string; state: 'Silent' | 'Unreadable'; message: string };
+export type SiteReading = { site: string; probes?: ProbeResult[] } & (
+  | { server: string; survey: SiteSurvey }
+  | { state: 'Silent' | 'Unreadable'; message: string }
+);
 
 export interface SurveyResult {
   readings: readonly SiteReading[];
@@ -123,6 +125,9 @@ export function recordSurvey(earlier: DRApplicationStatus, result: SurveyResult)
   const gaps = [
     ...readings.flatMap((reading) => listSiteGaps(reading, status.gaps ?? [])),
     ...(isTooLarge ? [TOO_LARGE] : []),
+    ...readings.flatMap((reading) =>
+      listProbeGaps(('survey' in reading && reading.probes) || [], reading.site),
+    ),
     ...readings.flatMap((reading) => listTwinGaps(next, reading, readWhole(readingOf(source)))),
   ].filter(
     ({ reason, site }) =>

@@ -3,6 +3,7 @@ import { error, formatFieldValue, readSpec } from '../../core/schemas/fields.js'
 import { checkApprovers } from '../actions/approval.js';
 import { checkSwitch, OBJECT_ENTRY } from '../actions/workloads.js';
 import { checkName, checkUnique, MAX_NAME_LENGTH } from '../validate/names.js';
+import { checkObjectiveTarget } from '../validate/objectives.js';
 import { validatePlan } from '../validate/plan.js';
 import { SITE_PARAMETERS } from './moves.js';
 import { APPLICATION_KIND_NAME } from './names.js';
@@ -37,6 +38,7 @@ export function validateApplication(object: unknown): Problem[] {
     ...checkDistinct(spec.namespaces, 'spec.namespaces'),
     ...checkObjectList(spec.exclude ?? [], 'spec.exclude', spec),
     ...checkEntries(spec),
+    ...checkRpo(spec),
     ...checkSwitch(spec.switch, 'spec.switch'),
   ];
   if (problems.length > 0) return problems;
@@ -44,6 +46,14 @@ export function validateApplication(object: unknown): Problem[] {
   return validatePlan(plans[0], (_, used) => workflows.find(({ metadata }) => metadata.name === used)).filter(
     ({ path }) => PASSED_ON.test(path),
   );
+}
+
+function checkRpo(spec: DRApplicationSpec): Problem[] {
+  const [path, rpo] = ['spec.objectives.rpo', spec.objectives?.rpo];
+  const manual = listStepEntries(spec).data.find(({ workflowRef }) => workflowRef === undefined);
+  if (rpo === undefined || manual === undefined) return checkObjectiveTarget(spec.objectives ?? {}, 'rpo');
+  const message = `cannot be checked, because only a workflow can read the age of data entry "${manual.name}"; give it a workflowRef, or remove rpo`;
+  return [error(path, 'InvalidField', message)];
 }
 
 const checkDistinct = (names: readonly string[], path: string): Problem[] =>

@@ -30,6 +30,7 @@ export function buildApplicationView(application: DRApplication): ViewModel {
       'Active site': status.activeSite,
       Sites: spec.sites.map((site) => `${site} (${findSiteState(application, site)})`).join(', '),
       Namespaces: spec.namespaces.join(', '),
+      RPO: spec.objectives?.rpo,
       'Last survey': status.surveyedAt,
       'Inventory changed': inventory?.takenAt,
     }),
@@ -39,8 +40,16 @@ export function buildApplicationView(application: DRApplication): ViewModel {
       ),
       ...toLinks('Last execution', 'DRPlanExecution', move?.execution),
     ],
-    tables: toInventoryTables(status),
+    tables: [...toDataTables(status), ...toInventoryTables(status)],
   };
+}
+
+function toDataTables({ data }: DRApplicationStatus): ViewTable[] {
+  if (data === undefined) return [];
+  const rows = data.entries.map(({ name, lastSync, message }) => ({
+    cells: [name, data.site, lastSync ?? `unknown: ${message}`],
+  }));
+  return [{ id: 'data', title: 'Data', columns: ['Name', 'Site', 'Last sync'], rows }];
 }
 
 function toInventoryTables({ inventory, held = [] }: DRApplicationStatus): ViewTable[] {

@@ -144,7 +144,7 @@ export const CONDITIONS = {
     RPOMissed: ['The replication lag exceeded the recovery point objective.', 'Check the replication.'],
     RPOUnknown: [
       'The replication lag could not be read.',
-      'Check `objectives.lastSyncFrom` and the permission to read its object. With the chart, set `parameterValues` for the namespace.',
+      'Check `objectives.lastSyncFrom` and the permission to read its object. With the chart, set `parameterValues` for the namespace. For an application, `status.data` has the cause.',
     ],
     RTOMissed: [
       'The recovery took longer than the recovery time objective.',
@@ -194,7 +194,7 @@ export const TRIGGERS = {
 export const APPLICATIONS = {
   title: 'An application is not ready',
   intro:
-    'These are reasons of its condition Ready, of its gaps, and of admission. Ready also uses ChecksFailed, InvalidSpec, NameTaken, NotEvaluated, PlanInvalid and Stale.',
+    'These are reasons of its condition Ready, of its gaps, and of admission. Ready also uses ChecksFailed, InvalidSpec, NameTaken, NotEvaluated, PlanInvalid, RPOMissed, RPOUnknown and Stale.',
   reasons: {
     ActiveSiteContradicted: [
       'The application, or a new workload of it, runs only at the site that is not its active one.',
@@ -207,6 +207,10 @@ export const APPLICATIONS = {
     DependencyMissing: [
       'The standby site lacks a ServiceAccount, ConfigMap or Secret that the pods of a workload need.',
       'Deploy it there. If a data step creates it, add it to `covers` of that entry.',
+    ],
+    EntryNotReady: [
+      'A probe of a data or traffic workflow reports an obstacle, or fails.',
+      'Follow the message of the gap.',
     ],
     GitOpsStalled: [
       'A syncer of the standby site is suspended or failing, so a move may start an old release.',

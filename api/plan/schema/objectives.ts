@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { DURATION, PRESERVE, time } from '../../core/schema.js';
+import { targetSchema } from './actions/target.js';
 import { parameterSchema } from './common.js';
 
 /** Maximum number of critical path segments in an execution's status (O6.4). */
@@ -18,6 +19,13 @@ const target = (text: string) =>
     .optional()
     .describe(text);
 
+const valueFromSchema = parameterSchema.shape.valueFrom.unwrap();
+
+const lastSyncRefSchema = valueFromSchema.shape.manifestRef.unwrap().extend({
+  target: targetSchema.optional().describe("The cluster that has the object (default Drover's own)."),
+});
+export type LastSyncRef = z.infer<typeof lastSyncRefSchema>;
+
 export const objectivesSpecSchema = z
   .object({
     rto: target('Recovery time objective: the longest that a recovery may take, such as 15m.'),
@@ -28,9 +36,12 @@ export const objectivesSpecSchema = z
       .optional()
       .describe('Stage after which the service counts as recovered (default: all stages).'),
     rpo: target('Recovery point objective: the oldest that the last replication may be, such as 5m.'),
-    lastSyncFrom: parameterSchema.shape.valueFrom.describe(
-      'Reads the time of the last replication (RFC 3339) from a cluster object. Required with rpo.',
-    ),
+    lastSyncFrom: valueFromSchema
+      .extend({ manifestRef: lastSyncRefSchema.optional().describe('A field of an object.') })
+      .optional()
+      .describe(
+        'Reads the time of the last replication (RFC 3339) from a cluster object. Required with rpo.',
+      ),
   })
   .describe('Recovery objectives. Each run is measured against them.');
 export type ObjectivesSpec = z.infer<typeof objectivesSpecSchema>;
@@ -73,10 +84,11 @@ export const objectivesStatusSchema = z
       .describe('Recovery time against the objective.'),
     rpo: z
       .object({
-        target: z.string().describe("The plan's rpo when the run started."),
+        target: z.string().optional().describe('The rpo of the plan or application when the run started.'),
         measured: z.string().optional().describe('Age of the last replication when the run started.'),
-        state: z.string().describe('Met, Missed or Unknown.'),
+        state: z.string().describe('Met, Missed, Unknown, or Measured if there is no target.'),
         message: z.string().optional().describe('Why the age is unknown.'),
+        stage: z.string().optional().describe('In a move: the stage whose outputs lastSync give the age.'),
       })
       .optional()
       .describe('Replication lag against the objective.'),
@@ -88,6 +100,7 @@ export const objectivesStatusSchema = z
   })
   .describe("The run measured against the plan's recovery objectives.");
 export type ObjectivesStatus = z.infer<typeof objectivesStatusSchema>;
+export type RpoStatus = NonNullable<ObjectivesStatus['rpo']>;
 
 /** Fields of a row in a plan's history. */
 export const measuredRecordFields = {

@@ -7,6 +7,7 @@ import type { ObjectivesSpec } from '../schema/objectives.js';
 import { checkValueFrom } from '../template/value-from.js';
 import type { Action, DRPlanSpec, Stage } from '../types.js';
 import { withoutFinally } from '../progress.js';
+import { checkTargetAuth } from './cloud-auth.js';
 
 const PATH = 'spec.objectives';
 
@@ -21,8 +22,8 @@ export function checkObjectives(spec: DRPlanSpec, uses: readonly (readonly Actio
   if (objectives.rto === undefined && objectives.rpo === undefined)
     return [error(PATH, 'InvalidField', 'has neither rto nor rpo; set at least one, or remove it')];
   const problems = [
-    ...checkTarget(objectives, 'rto'),
-    ...checkTarget(objectives, 'rpo'),
+    ...checkObjectiveTarget(objectives, 'rto'),
+    ...checkObjectiveTarget(objectives, 'rpo'),
     ...checkRecoveredAfter(objectives, spec.stages),
     ...checkLastSyncFrom(objectives),
   ];
@@ -33,7 +34,7 @@ export function checkObjectives(spec: DRPlanSpec, uses: readonly (readonly Actio
   return [...problems, warning(`${PATH}.rto`, 'ObjectiveUnreachable', message)];
 }
 
-function checkTarget(objectives: ObjectivesSpec, field: 'rto' | 'rpo'): Problem[] {
+export function checkObjectiveTarget(objectives: ObjectivesSpec, field: 'rto' | 'rpo'): Problem[] {
   const target = objectives[field];
   if (target === undefined || (parseDuration(target) ?? 0) > 0) return [];
   return [
@@ -67,5 +68,7 @@ function checkLastSyncFrom({ rpo, lastSyncFrom }: ObjectivesSpec): Problem[] {
     ...problem,
     path: problem.path.replace(`${PATH}.valueFrom`, path),
   }));
+  const { target } = lastSyncFrom.manifestRef ?? {};
+  problems.push(...checkTargetAuth(target?.auth, `${path}.manifestRef.target.auth`));
   return rpo === undefined ? [...problems, warning(path, 'IgnoredField', 'applies only with rpo')] : problems;
 }

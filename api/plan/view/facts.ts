@@ -7,7 +7,7 @@ import type { DRPlanExecution, DRPlanExecutionStatus, DrillFence } from '../type
 export function describeRecoveryPoint({ objectives }: DRPlanExecutionStatus): string | undefined {
   if (objectives?.rpo === undefined) return undefined;
   const { state, target, measured, message = 'the lag is unknown' } = objectives.rpo;
-  return `${state}: ${measured === undefined ? message : `replication lag ${measured}`}, target ${target}`;
+  return `${state}: ${measured === undefined ? message : `replication lag ${measured}`}${target === undefined ? '' : `, target ${target}`}`;
 }
 
 export const describeDrillCoverage = ({

@@ -111,11 +111,17 @@ export async function preflightPlan(
 
 /** Makes the check that a Planned run makes before its first write (O5.24). */
 async function predictRefusal(options: PreflightOptions): Promise<string | undefined> {
-  const [{ checkRisks }, { describeStaleData, readReplicationLag }] = await Promise.all([
-    import('../../../activities/plan/preflight/risks.js'),
-    import('../../../crd-bridge/plan/objectives/replication-lag.js'),
-  ]);
-  const lag = await readReplicationLag(options.snapshot, { ...options, executionName: 'preflight' });
+  const [{ checkRisks }, { measureLagAtTarget }, { describeStaleData, readReplicationLag }] =
+    await Promise.all([
+      import('../../../activities/plan/preflight/risks.js'),
+      import('../../../activities/plan/preflight/target-lag.js'),
+      import('../../../shared/lookups/replication-lag.js'),
+    ]);
+  const lag = await readReplicationLag(options.snapshot, {
+    ...options,
+    executionName: 'preflight',
+    measureAtTarget: (request) => measureLagAtTarget(request, options),
+  });
   // Some steps can be tried only by a worker, so an entry that matches nothing here may match there.
   const refusal = await checkRisks({ ...options, staleData: describeStaleData(lag), allowsSurplus: true });
   return refusal?.message;

@@ -30,7 +30,11 @@ export function createApplicationController(
   const { applications } = deps.caches;
   let enqueue: (key: string) => void = () => undefined;
   const surveys = createSurveys(deps, (key) => enqueue(key));
-  watchApplicationReadiness(services.metrics.registry, () => applications.list());
+  watchApplicationReadiness(
+    services.metrics.registry,
+    () => applications.list(),
+    () => deps.kube.now(),
+  );
 
   async function reconcile(found: DRApplication): Promise<number | undefined> {
     const isDeleted = found.metadata.deletionTimestamp !== undefined;
@@ -139,7 +143,19 @@ function createWatches({
 }
 
 /** No label names an application (S5.54). */
-export function watchApplicationReadiness(registry: Registry, list: () => readonly DRApplication[]): void {
+export function watchApplicationReadiness(
+  registry: Registry,
+  list: () => readonly DRApplication[],
+  now: () => number = Date.now,
+): void {
+  createCallbackGauge(registry, {
+    name: 'drover_bridge_application_data_age_seconds',
+    help: 'The most that the data at the standby of any application can be behind, among those whose age is known.',
+    labelNames: [],
+  }).add(() => {
+    const times = list().flatMap(({ status }) => status?.data?.lastSync ?? []);
+    return times.length === 0 ? [] : [[{}, (now() - Math.min(...times.map(Date.parse))) / 1000]];
+  });
   createCallbackGauge(registry, {
     name: 'drover_bridge_applications_by_readiness',
     help: 'Applications by status and reason of the Ready condition. Each replica reports the total.',

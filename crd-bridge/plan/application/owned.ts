@@ -4,7 +4,7 @@
  */
 import { API_VERSION, FIELD_MANAGER } from '../../../api/core/group.js';
 import { canonicalJson } from '../../../api/core/json.js';
-import { findOwningApplication, movePlanName } from '../../../api/plan/application/moves.js';
+import { findDestination, findOwningApplication, movePlanName } from '../../../api/plan/application/moves.js';
 import { APPLICATION_TYPE } from '../../../api/plan/application/names.js';
 import { buildMoveDefinitions } from '../../../api/plan/application/plans.js';
 import type { DRApplication } from '../../../api/plan/application/schema.js';
@@ -26,6 +26,17 @@ export function findApplicationOf(
   const name = findOwningApplication(object);
   const found = name === undefined ? undefined : caches.applications.get(object.metadata.namespace, name);
   return found?.metadata.deletionTimestamp === undefined ? found : undefined;
+}
+
+/** The application that a plan moves, and its destination. */
+export function findMoveOf(
+  deps: Pick<DrDeps, 'caches'>,
+  { namespace, name }: { namespace: string; name: string },
+): { application: DRApplication; to: string } | undefined {
+  const plan = deps.caches.plans.get(namespace, name);
+  const application = plan && findApplicationOf(deps, plan);
+  const to = application && findDestination(application, name);
+  return application && to !== undefined ? { application, to } : undefined;
 }
 
 export const listOwnedPlans = (

@@ -19,7 +19,7 @@ import { executionLogFields } from '../log-fields.js';
 import { holdExecutionAndRequeue } from '../start/hold.js';
 import { executionIdentityOf } from '../start/identity.js';
 import { checkPlanPhase, planBusy, usesRecordedSnapshot } from '../start/plan-checks.js';
-import { rejectStart, throwIfRejected } from '../start/start-rejected.js';
+import { rejectStart, throwIfRejected } from '../../../api/plan/runs/start-rejected.js';
 import type { DrDeps } from '../types.js';
 import { followMoves, type MoveDeps } from './moves.js';
 import { findApplicationOf, listOwnedPlans } from './owned.js';

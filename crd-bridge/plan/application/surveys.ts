@@ -10,20 +10,20 @@ import { buildSurveyScope } from '../../../api/plan/application/plans.js';
 import { SURVEY_INTERVAL_MS } from '../../../api/plan/application/ready.js';
 import { isNewPlannedRun } from '../../../api/plan/application/runs.js';
 import type { DRApplication } from '../../../api/plan/application/schema.js';
-import { recordSurvey } from '../../../api/plan/application/survey.js';
 import type { DRPlanExecution, SiteReading } from '../../../api/plan/types.js';
-import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
 import { findCondition } from '../../core/status/conditions.js';
 import { isStandby } from '../journal/standby.js';
 import {
+  buildCheckIdentity,
   pollReadinessWorkflow,
   startReadinessWorkflow,
-  type EvaluationDeps,
-} from '../readiness/evaluation.js';
+} from '../readiness/check-workflow.js';
+import type { EvaluationDeps } from '../readiness/evaluation.js';
 import { createEvaluationSlots } from '../readiness/slots.js';
 import type { DrDeps } from '../types.js';
 import { listOwnedPlans } from './owned.js';
+import { prepareProbes, recordProbedSurvey } from './probes.js';
 import { findEarliestSurvey, isSurveyFresh, WAITING_FOR_SURVEY } from './start.js';
 
 export type SurveyDeps = EvaluationDeps & Pick<DrDeps, 'events' | 'journal' | 'writer'>;
@@ -111,7 +111,7 @@ export function createSurveys(deps: SurveyDeps, enqueue: (key: string) => void):
       hasSwitch: application.spec.switch !== undefined,
     };
     await deps.writer.status(deps.caches.applications, refOf(application), (current) =>
-      versionOf(current) === version ? recordSurvey(current.status ?? {}, result) : undefined,
+      versionOf(current) === version ? recordProbedSurvey(current, result, now) : undefined,
     );
     forget(key);
     return POLL_MS.max;
@@ -145,31 +145,32 @@ function findDueTime(deps: SurveyDeps, application: DRApplication): number {
 
 async function startSurvey(
   deps: SurveyDeps,
-  { metadata: { name, namespace = 'default', uid = '' }, spec, status }: DRApplication,
+  application: DRApplication,
   attempt: Omit<Attempt, 'workflowId'>,
 ): Promise<Attempt> {
+  const {
+    metadata: { name, namespace = 'default', uid = '' },
+    spec,
+    status,
+  } = application;
   const { cluster, sealer, settings } = deps;
   const { startedAt, version, wantedBy } = attempt;
   // Only a holder of the keyring can predict the ID.
   const [digits] = sealer.digits({ version, wantedBy, period: Math.floor(startedAt / PERIOD_MS) });
   const workflowId = `dr-readiness/${cluster}/${namespace}/${name}/${digits}`;
-  const run: RunIdentity = {
+  const account = spec.serviceAccountName ?? settings.defaultServiceAccount;
+  const run = buildCheckIdentity(
     cluster,
-    namespace,
-    name,
-    uid,
-    plan: { name, namespace, uid },
-    operation: 'Execute',
-    runMode: 'Planned',
-    serviceAccountName: spec.serviceAccountName ?? settings.defaultServiceAccount,
-    snapshot: { name: '', digest: '', namespace },
-  };
+    { plan: { name, namespace, uid }, runMode: 'Planned' },
+    { name, account },
+  );
+  const probes = await prepareProbes(deps, application, account);
   const declarations = Object.fromEntries(
     spec.sites.map((site) => [site, listDeclarations(status?.gaps, site)]),
   );
   await startReadinessWorkflow(
     deps,
-    { workflowId, run, survey: { sites: spec.sites, ...buildSurveyScope(spec), declarations } },
+    { workflowId, run, survey: { sites: spec.sites, ...buildSurveyScope(spec), declarations, probes } },
     startedAt,
   );
   return { ...attempt, workflowId };

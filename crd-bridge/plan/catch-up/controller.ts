@@ -16,7 +16,7 @@ import { isStandby } from '../journal/standby.js';
 import type { ReadBackDeps, Subject } from '../read-back/request.js';
 import { listWithNested } from '../read-back/subjects.js';
 import { reviewOppositeRuns } from '../reversal/opposite-runs.js';
-import { StartRejectedError } from '../start/start-rejected.js';
+import { StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import { readSnapshot } from '../start/work-source.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { CAUGHT_UP, createCatchUpMetrics, type CatchUpState } from './condition.js';

@@ -11,7 +11,7 @@ import { readLiveExecution } from '../executions.js';
 import type { HolderDeps } from '../lock/opposite-release.js';
 import { reviewOppositeRuns } from '../reversal/opposite-runs.js';
 import { addAdmissionStamp } from '../start/admission-stamp.js';
-import { StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
+import { StartRejectedError, throwIfRejected } from '../../../api/plan/runs/start-rejected.js';
 import { findContinuedWork } from '../start/work-source.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { wasTried, type Step } from './steps.js';

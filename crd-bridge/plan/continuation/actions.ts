@@ -7,7 +7,7 @@ import { parsePosition } from '../../../api/plan/steering/request.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
-import { rejectStart } from '../start/start-rejected.js';
+import { rejectStart } from '../../../api/plan/runs/start-rejected.js';
 import { locateEffects } from '../status/locate-effects.js';
 import type { NestedRun, RecordedAction, Treatment } from './treatment.js';
 import type { Definitions } from '../../../api/plan/own-cluster-writes.js';

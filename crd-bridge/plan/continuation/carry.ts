@@ -9,7 +9,7 @@ import { resolveRunParamChanges } from '../../../api/plan/steering/params.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import { isFinished, isUnobserved, mayHaveEffect } from '../../../api/plan/undo/action-effect.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
-import { StartRejectedError } from '../start/start-rejected.js';
+import { StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import { catchesUp, withNormalLimits } from './catch-up.js';
 import { buildChainStatus, toRunChain } from './chain.js';
 import { assignUndoOrder, findAncestors } from './order.js';

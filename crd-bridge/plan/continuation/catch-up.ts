@@ -5,7 +5,7 @@ import { hasRecovered, isOwed, repeatsOwedStops } from '../../../api/plan/runs/o
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import { listSteps, needsName } from '../catch-up/steps.js';
-import { rejectStart } from '../start/start-rejected.js';
+import { rejectStart } from '../../../api/plan/runs/start-rejected.js';
 import type { ContinuationRequest, OutlinedAction } from './actions.js';
 import type { Choice } from './treatment.js';
 

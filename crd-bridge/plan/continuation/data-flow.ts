@@ -5,7 +5,7 @@ import { readsAnyAction } from '../../../api/plan/snapshot/views.js';
 import { usesParameter } from '../../../api/plan/steering/params.js';
 import { undoNeedsOutputsOf } from '../../../api/plan/undo/needed-outputs.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
-import { rejectStart } from '../start/start-rejected.js';
+import { rejectStart } from '../../../api/plan/runs/start-rejected.js';
 import { isHarmless, needsUndo } from './treatment.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { isReopened, type ContinuationRequest, type LocatedAction, type OutlinedAction } from './actions.js';

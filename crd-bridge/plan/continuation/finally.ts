@@ -1,7 +1,7 @@
 /** The rules for continuing a run whose finally stage has started. Pure. */
 import { needsOverride } from '../../../api/plan/continuation.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
-import { rejectStart } from '../start/start-rejected.js';
+import { rejectStart } from '../../../api/plan/runs/start-rejected.js';
 import { effectOf } from './treatment.js';
 import { type ContinuationRequest, type LocatedAction } from './actions.js';
 

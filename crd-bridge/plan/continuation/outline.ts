@@ -9,7 +9,7 @@ import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import { usesParameter } from '../../../api/plan/steering/params.js';
 import { isFinished } from '../../../api/plan/undo/action-effect.js';
 import { findPlacedAction, formatActions } from '../../../api/plan/undo/revert-choices.js';
-import { problemsToRefusal, rejectStart, StartRejectedError } from '../start/start-rejected.js';
+import { problemsToRefusal, rejectStart, StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import {
   isReopened,
   locateActions,

@@ -7,7 +7,7 @@ import type { Intervention } from '../../../api/plan/schema/steering.js';
 import { formatActions } from '../../../api/plan/undo/revert-choices.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
-import { StartRejectedError } from '../start/start-rejected.js';
+import { StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import { compileWork, type RunWork } from '../start/work.js';
 import type { DrDeps } from '../types.js';
 import type { ContinuationRequest, OutlinedAction } from './actions.js';

@@ -16,7 +16,7 @@ import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { readWritesInEffect } from '../effects/query.js';
 import { readLiveExecution } from '../executions.js';
-import { rejectStart } from '../start/start-rejected.js';
+import { rejectStart } from '../../../api/plan/runs/start-rejected.js';
 import type { RunWork } from '../start/work.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { describeOtherPlanRun, findOtherPlanOverlaps, listOtherPlansRuns } from './other-plans.js';

@@ -10,7 +10,7 @@ import type { StartGate } from '../../core/queue/gate.js';
 import type { ActionRuns } from '../../terraform/action-runs.js';
 import { executionWorkflowId } from '../kinds/execution-view.js';
 import { checkRestored } from '../start/checks.js';
-import { rejectStart } from '../start/start-rejected.js';
+import { rejectStart } from '../../../api/plan/runs/start-rejected.js';
 import { concludeUnobservedRun } from '../status/ended-externally.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { isWhole } from './plan-journal.js';

@@ -11,7 +11,7 @@ import { inspectLockHolder } from './lock-holder.js';
 import { planBusy } from '../start/plan-checks.js';
 import { recordAbandonedOnPlan, clearPlanLock, holdsPlanLock, isPlanLockHeldBy } from './plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
-import { rejectStart, StartRejectedError } from '../start/start-rejected.js';
+import { rejectStart, StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import type { DrDeps } from '../types.js';
 import { updateLockOf } from './drill-lock.js';
 import { decidePreemption } from '../preemption/decide.js';

@@ -33,7 +33,7 @@ export function listObjectiveEvents(
     if (state === 'Missed')
       warn('ObjectiveMissed', 'rto', `the service had not recovered within the RTO of ${target}`);
   }
-  if (rpo?.state === 'Missed' && before?.objectives?.rpo === undefined)
+  if (rpo?.state === 'Missed' && before?.objectives?.rpo?.state !== 'Missed')
     warn('ObjectiveMissed', 'rpo', describeReplicationLag(rpo));
   return notes;
 }

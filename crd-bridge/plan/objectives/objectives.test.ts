@@ -216,7 +216,7 @@ describe('the replication lag [O6.1]', () => {
     });
     const account = { get, now: () => T0, resolve: () => Promise.resolve({ namespaced: true }) };
     const kube = { as: () => account } as unknown as KubeClient;
-    return readObjectiveTargets(kube, { execution, snapshot, account: 'dr', isResumed }).then(
+    return readObjectiveTargets({ kube }, { execution, snapshot, account: 'dr', isResumed }).then(
       (found) => found?.rpo,
     );
   }

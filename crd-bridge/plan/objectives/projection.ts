@@ -1,5 +1,6 @@
 /** Adds the objectives and the condition `ObjectiveMet` to an execution's status (O6.2). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { measureMoveRpo } from '../../../api/plan/application/data-age.js';
 import { measureObjectives } from '../../../api/plan/objectives/measure.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
@@ -19,12 +20,18 @@ export function projectObjectives(
   status: DRPlanExecutionStatus,
   now: number,
 ): DRPlanExecutionStatus {
-  const objectives = measureObjectives(status, metadata.creationTimestamp, now);
-  if (objectives === undefined) return status;
+  const timed = measureObjectives(status, metadata.creationTimestamp, now);
+  if (timed === undefined) return status;
+  const rpo = timed.rpo && measureMoveRpo(timed.rpo, status, now);
+  const objectives = rpo === timed.rpo ? timed : { ...timed, rpo };
+  // The age of an application's data is recorded also if it has no objective.
+  const judged =
+    rpo !== undefined && rpo.target === undefined ? { ...objectives, rpo: undefined } : objectives;
+  if (judged !== objectives && judged.rto === undefined) return { ...status, objectives };
   const { observedGeneration } = status;
   const condition = {
     type: OBJECTIVE_MET,
-    ...decideVerdict(objectives, status),
+    ...decideVerdict(judged, status),
     ...(observedGeneration !== undefined && { observedGeneration }),
   };
   const conditions = setCondition(status.conditions, condition, new Date(now).toISOString());

@@ -10,7 +10,7 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { StartDecision } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
 import { claimExecution } from '../start/hold.js';
-import { problemsToRefusal, rejectStart, StartRejectedError } from '../start/start-rejected.js';
+import { problemsToRefusal, rejectStart, StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import { findProposalAnswers } from '../status/answers.js';
 import { waitingStatus } from '../status/projection.js';
 import type { CachedExecution, DrDeps } from '../types.js';
@@ -22,12 +22,12 @@ import {
   withProposal,
 } from './status.js';
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
-import { findTimeTarget } from '../objectives/targets.js';
+import { describeProposedLoss, findTimeTarget } from '../objectives/targets.js';
+import type { CheckDeps } from '../readiness/check-workflow.js';
+import { resolvePlanServiceAccount } from '../start/account.js';
 
-type ProposalDeps = Pick<
-  DrDeps,
-  'caches' | 'events' | 'isAdmitted' | 'kube' | 'settings' | 'snapshots' | 'writer'
->;
+type ProposalDeps = CheckDeps &
+  Pick<DrDeps, 'caches' | 'events' | 'isAdmitted' | 'kube' | 'settings' | 'snapshots' | 'writer'>;
 
 /** Reconciles again with the status that was just written. */
 const AGAIN: StartDecision = { kind: 'wait', ms: 0 };
@@ -81,7 +81,11 @@ async function open(
   // Admission does not see a trigger's executions, and users should not be asked to approve a run that cannot start.
   const compiled = compileRun({ snapshot });
   if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));
-  const state = openProposal(execution, approval, digestOf(deps, snapshot));
+  const account = resolvePlanServiceAccount(snapshot.plan, deps.settings);
+  const loss = await describeProposedLoss(deps, { execution, snapshot, account });
+  const asked = openProposal(execution, approval, digestOf(deps, snapshot));
+  const state =
+    loss === undefined ? asked : { ...asked, message: `${asked.message} When proposed, ${loss}.` };
   if ((await claimExecution(deps, execution)) === undefined) return { kind: 'refused' };
   // Except in a fenced drill, the clock runs while the proposal waits.
   const { rto } = (drillSpecOf(snapshot) === undefined && findTimeTarget(execution.spec, snapshot)) || {};

@@ -14,7 +14,7 @@ import type { Services } from '../../core/services.js';
 import { readLiveExecution } from '../executions.js';
 import { locateEffects } from '../status/locate-effects.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { StartRejectedError } from '../start/start-rejected.js';
+import { StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import { listBlockedReturns } from './blocked-returns.js';
 import { readBack, type ReadBackDeps } from './request.js';
 import { listWithNested } from './subjects.js';

@@ -2,38 +2,25 @@
  * Starts an evaluation and reads its result (O5.5). A crash loses nothing: the plan stays due, and the next attempt
  * finds the same workflow or starts another.
  */
-import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import type { Workflows } from '../../../temporal/workflows.js';
-import { taskQueues } from '../../../workflows/core/contract.js';
-import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
-import {
-  READINESS_TIMEOUT_MS,
-  READINESS_WORKFLOW_TYPE,
-  sealedReadinessInput,
-  sealedReadinessResult,
-} from '../../../workflows/plan/contract/readiness.js';
+import { READINESS_TIMEOUT_MS } from '../../../workflows/plan/contract/readiness.js';
 import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
-import type { ReadinessInput, ReadinessResult } from '../../../workflows/plan/contract/readiness.js';
 import { findCondition } from '../../core/status/conditions.js';
-import { readReplicationLag } from '../objectives/replication-lag.js';
-import type { RpoStatus } from '../objectives/replication-lag.js';
+import { readPlanLag } from '../objectives/plan-lag.js';
+import type { RpoStatus } from '../../../api/plan/schema/objectives.js';
 import { resolvePlanServiceAccount } from '../start/account.js';
 import { buildAccountContext } from '../start/account-context.js';
 import { resolveParameterValues } from '../start/resolve-values.js';
-import { StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
+import { StartRejectedError, throwIfRejected } from '../../../api/plan/runs/start-rejected.js';
 import { findWorkSource } from '../start/work-source.js';
 import { checkRunInputSize, compileWork } from '../start/work.js';
 import type { DrDeps } from '../types.js';
+import { buildCheckIdentity, pollReadinessWorkflow, startReadinessWorkflow } from './check-workflow.js';
+import type { PollDeps, LostEvaluation } from './check-workflow.js';
 import type { ReadinessFacts } from './facts.js';
 import { listNestedKinds } from './nested.js';
 
-export type EvaluationDeps = Pick<
-  DrDeps,
-  'caches' | 'cluster' | 'kube' | 'sealer' | 'settings' | 'snapshots'
-> & {
-  workflows: Pick<Workflows, 'start' | 'describe' | 'result'>;
-};
+export type EvaluationDeps = PollDeps & Pick<DrDeps, 'caches' | 'settings' | 'snapshots'>;
 
 /** An evaluation whose workflow has started. */
 export interface RunningEvaluation {
@@ -45,13 +32,6 @@ export interface RunningEvaluation {
 }
 
 export type EvaluationState = RunningEvaluation | { kind: 'done'; facts: ReadinessFacts } | LostEvaluation;
-
-/** It will have no result. */
-interface LostEvaluation {
-  kind: 'lost';
-  workflowId: string;
-  why: string;
-}
 
 /** Prepares a Planned run as a start would, and has a worker check its actions. */
 export async function startEvaluation(
@@ -88,30 +68,13 @@ async function prepareAndStart(
   throwIfRejected(checkRunInputSize(compileWork(snapshot, undefined)));
   const located = deps.snapshots.locate(snapshot);
   if (!located.ok) throw new StartRejectedError(located.refusal);
-  const [rpo] = await Promise.all([readReplicationLag(snapshot, context), located.write()]);
+  const [rpo] = await Promise.all([readPlanLag(deps, snapshot, { account, executionName }), located.write()]);
   const startedAt = deps.kube.now();
   const workflowId = deriveWorkflowId(deps, plan, { inputDigest, snapshot: located.ref.digest, startedAt });
-  const run = buildIdentity(deps.cluster, snapshot, { name: executionName, account, ref: located.ref });
+  const run = buildCheckIdentity(deps.cluster, snapshot, { name: executionName, account, ref: located.ref });
   const nestedKinds = listNestedKinds(snapshot, deps.caches);
   await startReadinessWorkflow(deps, { workflowId, run, ...(nestedKinds && { nestedKinds }) }, startedAt);
   return { kind: 'running', workflowId, startedAt, rpo };
-}
-
-export async function startReadinessWorkflow(
-  deps: Pick<EvaluationDeps, 'cluster' | 'sealer' | 'workflows'>,
-  request: Omit<ReadinessInput, 'notAfter' | 'seal'>,
-  startedAt: number,
-): Promise<void> {
-  const input = { ...request, notAfter: new Date(startedAt + READINESS_TIMEOUT_MS).toISOString() };
-  const { namespace, name, uid } = input.run.plan;
-  await deps.workflows.start({
-    type: READINESS_WORKFLOW_TYPE,
-    workflowId: input.workflowId,
-    taskQueue: taskQueues(deps.cluster).worker,
-    input: { ...input, seal: deps.sealer.seal('readiness', sealedReadinessInput(input)) },
-    memo: { namespace, name, uid },
-    summary: `Check readiness of ${name}`.slice(0, 200),
-  });
 }
 
 /**
@@ -128,24 +91,6 @@ function deriveWorkflowId(
   return `dr-readiness/${cluster}/${namespace}/${name.slice(0, 100)}/${digits}`;
 }
 
-function buildIdentity(
-  cluster: string,
-  { plan: { name: planName, namespace, uid }, runMode }: Snapshot,
-  { name, account, ref }: { name: string; account: string | undefined; ref: SnapshotRef },
-): RunIdentity {
-  return {
-    cluster,
-    namespace,
-    name,
-    uid,
-    plan: { name: planName, namespace, uid },
-    operation: 'Execute',
-    runMode,
-    ...(account !== undefined && { serviceAccountName: account }),
-    snapshot: ref,
-  };
-}
-
 export async function pollEvaluation(
   deps: Pick<EvaluationDeps, 'workflows' | 'sealer' | 'kube'>,
   evaluation: RunningEvaluation,
@@ -153,26 +98,4 @@ export async function pollEvaluation(
   const state = await pollReadinessWorkflow<PreflightOutcome>(deps, evaluation);
   if (state?.kind !== 'done') return state ?? evaluation;
   return { kind: 'done', facts: { kind: 'tried', outcome: state.outcome, rpo: evaluation.rpo } };
-}
-
-/**
- * Reads the state of an evaluation from Temporal. A result counts only with a worker's seal.
- *
- * @returns undefined while it runs
- */
-export async function pollReadinessWorkflow<Outcome>(
-  { workflows, sealer, kube }: Pick<EvaluationDeps, 'workflows' | 'sealer' | 'kube'>,
-  { workflowId, startedAt }: Pick<RunningEvaluation, 'workflowId' | 'startedAt'>,
-): Promise<{ kind: 'done'; outcome: Outcome } | LostEvaluation | undefined> {
-  const lost = (why: string): LostEvaluation => ({ kind: 'lost', workflowId, why });
-  const found = await workflows.describe(workflowId);
-  if (found?.state === 'Running') {
-    if (kube.now() - startedAt < READINESS_TIMEOUT_MS) return undefined;
-    return lost(found.failingActivity ?? found.stallCause ?? 'no worker has finished it within 15 minutes');
-  }
-  if (found?.state !== 'Completed') return lost('its workflow failed, was terminated or no longer exists');
-  const { outcome, seal } = ((await workflows.result(workflowId)) ?? {}) as Partial<ReadinessResult<Outcome>>;
-  const verified = await sealer.verify('readiness', sealedReadinessResult(workflowId, outcome), seal);
-  if (outcome === undefined || verified.kind !== 'sealed') return lost("its result has no worker's seal");
-  return { kind: 'done', outcome };
 }

@@ -1,7 +1,7 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { ReadinessCheck } from '../../../api/plan/schema/readiness.js';
 import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
-import type { RpoStatus } from '../objectives/replication-lag.js';
+import type { RpoStatus } from '../../../api/plan/schema/objectives.js';
 import type { NestedReadiness } from './nested.js';
 
 /** What an evaluation has found out. */

@@ -54,7 +54,11 @@ import {
 } from '../../core/admission/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';
-import { problemsToRefusal, StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
+import {
+  problemsToRefusal,
+  StartRejectedError,
+  throwIfRejected,
+} from '../../../api/plan/runs/start-rejected.js';
 import { isFencedDrill } from '../drill/result.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 import { checkRunMode } from '../start/run-mode-checks.js';

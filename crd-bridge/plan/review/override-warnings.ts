@@ -9,7 +9,7 @@ import type { WrittenOverride } from '../../../api/plan/validate/index.js';
 import { readOverrideSources } from '../../../activities/plan/actions/clusternet/override-sources.js';
 import { overrideSourceKey } from '../../../api/plan/validate/override-paths.js';
 import { resolvePlanServiceAccount } from '../start/account.js';
-import { StartRejectedError } from '../start/start-rejected.js';
+import { StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import type { DrDeps } from '../types.js';
 
 /** Time budget for all reads of one review. Warnings that would take longer are omitted. */

@@ -3,7 +3,7 @@ import type { PlanVerb } from '../../../api/plan/plan-verbs.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { readLiveExecution } from '../executions.js';
 import { resolvePlanServiceAccount } from '../start/account.js';
-import { StartRejectedError } from '../start/start-rejected.js';
+import { StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
 /** The permissions that the requester of an execution needs. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { resolvePlanServiceAccount } from './account.js';
-import { StartRejectedError } from './start-rejected.js';
+import { StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 
 const plan = (serviceAccountName?: string) => ({ name: 'p', spec: { serviceAccountName } });
 const settings = { controllerIdentity: false };

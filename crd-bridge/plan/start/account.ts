@@ -1,6 +1,6 @@
 import { isAccountName } from '../../../api/core/service-account.js';
 import type { DRPlanSpec } from '../../../api/plan/types.js';
-import { rejectStart } from './start-rejected.js';
+import { rejectStart } from '../../../api/plan/runs/start-rejected.js';
 import type { DrSettings } from '../types.js';
 
 /**

@@ -18,7 +18,7 @@ import type { DrDeps } from '../types.js';
 import { readLivePlan } from './find-plan.js';
 import type { MistakeDeps } from './mistakes.js';
 import { usesRecordedSnapshot } from './plan-checks.js';
-import { rejectStart } from './start-rejected.js';
+import { rejectStart } from '../../../api/plan/runs/start-rejected.js';
 import { findWorkSource, readSnapshot, type WorkSource } from './work-source.js';
 
 type Deps = Pick<DrDeps, 'kube' | 'caches' | 'snapshots' | 'events'> & MistakeDeps;

@@ -8,7 +8,7 @@ import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { DrDeps } from '../types.js';
 import { usesRecordedSnapshot } from './plan-checks.js';
 import type { ToleratesAmbiguity } from './resolve-values.js';
-import { problemsToRefusal, StartRejectedError } from './start-rejected.js';
+import { problemsToRefusal, StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import { areWorkflowsOutdated } from './work-source.js';
 
 export interface MistakeDeps extends Pick<DrDeps, 'caches'> {

@@ -26,8 +26,10 @@ import type { NestedCheck, RunIdentity } from '../../../workflows/plan/contract.
 import { findCondition } from '../../core/status/conditions.js';
 import { buildNestedSpec } from '../nested/execute.js';
 import { authorizeNestedExecution } from '../nested/permission.js';
-import { describeStaleData, readReplicationLag } from '../objectives/replication-lag.js';
+import { describeStaleData } from '../../../shared/lookups/replication-lag.js';
+import { readPlanLag } from '../objectives/plan-lag.js';
 import { listSuperseded } from '../preemption/family.js';
+import type { CheckDeps } from '../readiness/check-workflow.js';
 import { createPlanAuthorizer } from '../review/authorizer.js';
 import type { DrDeps } from '../types.js';
 import { resolvePlanServiceAccount } from './account.js';
@@ -36,7 +38,7 @@ import { readLivePlan } from './find-plan.js';
 import { executionIdentityOf } from './identity.js';
 import { checkPlanPhase, planBusy, planNotFound } from './plan-checks.js';
 import { resolveParameterValues } from './resolve-values.js';
-import { StartRejectedError, throwIfRejected } from './start-rejected.js';
+import { StartRejectedError, throwIfRejected } from '../../../api/plan/runs/start-rejected.js';
 import { areWorkflowsOutdated, findWorkSource } from './work-source.js';
 import { compileWork } from './work.js';
 import { findOtherCluster } from './written-for.js';
@@ -50,7 +52,7 @@ const MAX_NESTED_CHECKS = 50;
 const MAX_REFUSAL_CHARACTERS = 800;
 
 interface Parent {
-  deps: DrDeps;
+  deps: DrDeps & CheckDeps;
   /** The execution that starts. Its requester must be permitted to run each plan. */
   execution: DRPlanExecution;
   run: RunIdentity;
@@ -74,7 +76,7 @@ interface Use {
 }
 
 export const prepareNestedChecks = (
-  deps: DrDeps,
+  deps: DrDeps & CheckDeps,
   execution: DRPlanExecution,
   run: RunIdentity,
   snapshot: Snapshot,
@@ -241,6 +243,9 @@ async function prepareCheck(use: Use, parent: Parent): Promise<NestedCheck | und
     isPartial,
   });
   if (!isChecked && nestedChecks.length === 0) return undefined;
-  const [lag] = await Promise.all([readReplicationLag(snapshot, context), located.write()]);
+  const [lag] = await Promise.all([
+    readPlanLag(deps, snapshot, { account, executionName: name }),
+    located.write(),
+  ]);
   return { at, run, isPartial, staleData: describeStaleData(lag), nestedChecks };
 }

@@ -5,9 +5,9 @@ import { RenderError, renderString } from '../../../api/plan/template/render.js'
 import { hasValueFrom } from '../../../api/plan/template/value-from.js';
 import type { ManifestRef } from '../../../api/plan/template/value-from.js';
 import type { Parameter, Scalar } from '../../../api/plan/types.js';
-import { lookUpValue } from './look-up-value.js';
-import type { FoundValue, LookupContext } from './look-up-value.js';
-import { rejectStart } from './start-rejected.js';
+import { lookUpValue } from '../../../shared/lookups/look-up-value.js';
+import type { FoundValue, LookupContext } from '../../../shared/lookups/look-up-value.js';
+import { rejectStart } from '../../../api/plan/runs/start-rejected.js';
 import { expandForEach } from '../../../api/plan/snapshot/copies.js';
 import type { SnapshotReference, SnapshotStage } from '../../../api/plan/snapshot/snapshot-types.js';
 import { hasNoItems, referencePathAt } from '../../../api/plan/snapshot/references.js';

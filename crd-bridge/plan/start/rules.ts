@@ -16,7 +16,7 @@ import {
   type GitOpsExecutions,
 } from './checks.js';
 import { executionIdentityOf } from './identity.js';
-import { problemsToRefusal } from './start-rejected.js';
+import { problemsToRefusal } from '../../../api/plan/runs/start-rejected.js';
 
 /** What the execution alone shows. It also applies to a run that exists already. */
 export function checkRequest(execution: DRPlanExecution): Refusal | undefined {

@@ -34,7 +34,7 @@ import { passMistakeCheck, tolerateAmbiguity, type MistakeDeps } from './mistake
 import { prepareNestedChecks } from './nested-checks.js';
 import { prepareRun, type RunToStart } from './prepared-run.js';
 import { checkRequest, checkStillWanted, wasWithdrawn } from './rules.js';
-import { StartRejectedError, throwIfRejected } from './start-rejected.js';
+import { StartRejectedError, throwIfRejected } from '../../../api/plan/runs/start-rejected.js';
 import { relayReadinessRequest } from '../readiness/relay-request.js';
 import { resolveParameterValues } from './resolve-values.js';
 import { buildRunIdentity, findRequester } from './run-identity.js';
@@ -321,7 +321,7 @@ async function lockAndPrepare(
   };
   const isResumed = existingMemo !== undefined;
   const starting = { execution, snapshot, account, isResumed, predecessor };
-  const objectives = readObjectiveTargets(deps.kube, starting);
+  const objectives = readObjectiveTargets(deps, starting);
   const storing = located.write();
   // A preemption cannot be taken back, so nothing that can fail comes after it.
   if (execution.spec.preempt === true) await storing;
@@ -338,7 +338,7 @@ async function lockAndPrepare(
       preemptDrill(deps, locks, { name: identity.name, snapshot }),
       stopOverlappingDrills(deps, execution, snapshot),
     ]);
-  const staleData = work.input.checksRisks && (await findStaleData(deps.kube, starting, objectives));
+  const staleData = work.input.checksRisks && (await findStaleData(deps, starting, objectives));
   if (staleData !== undefined) work.input.staleData = staleData;
   const planned = buildRunIdentity(deps, {
     execution,

@@ -10,7 +10,7 @@ import { executionStamps } from './admission-stamp.js';
 import { holdExecutionAndRequeue } from './hold.js';
 import { refOf } from '../../core/object-ref.js';
 import { formatTemporalIdentity } from './identity.js';
-import { rejectStart, StartRejectedError } from './start-rejected.js';
+import { rejectStart, StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import { lockViewOf } from '../lock/drill-lock.js';
 import { decidePreemption } from '../preemption/decide.js';
 

@@ -11,7 +11,7 @@ import { checkLaterWriters } from '../continuation/later-writers.js';
 import { checkUnseenOuterUndo, type OuterRunReader } from '../continuation/outer-undo.js';
 import { readAttemptsToRevert } from '../effects/attempts.js';
 import { readLiveExecution } from '../executions.js';
-import { rejectStart, StartRejectedError, throwIfRejected } from './start-rejected.js';
+import { rejectStart, StartRejectedError, throwIfRejected } from '../../../api/plan/runs/start-rejected.js';
 import { checkTargetIsNewest, checkTargetNotTerminating, checkRevertTarget } from './revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { markGivenParams } from '../../../api/plan/hosts/given-hosts.js';

@@ -17,7 +17,7 @@ import { planUndo, type UndoRequest } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
 import { toRunChain } from '../continuation/chain.js';
 import { nothingToUndo } from './plan-checks.js';
-import { problemsToRefusal, StartRejectedError } from './start-rejected.js';
+import { problemsToRefusal, StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import { isWorthReverting } from './revert-target.js';
 import { estimateSealBytes } from './seal-input.js';
 import { hasLostOutputs } from '../status/size-guard.js';

@@ -253,12 +253,12 @@ groups:
           description: This concerns {{ $value }} of the applications. The Ready condition of each has the cause and the fix.
           runbook_url: docs/operate/runbooks.md#droverapplicationnotready
       - alert: DroverApplicationUnknown
-        expr: sum(max by (reason) (drover_bridge_applications_by_readiness{reason=~"Stale|NotEvaluated"})) > 0
+        expr: sum(max by (reason) (drover_bridge_applications_by_readiness{reason=~"Stale|NotEvaluated|RPOUnknown"})) > 0
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: The readiness of an application is unknown
-          description: There is no recent survey or check for {{ $value }} of the applications, so a failover may use an old inventory.
+          description: There is no recent survey, check or age of the data for {{ $value }} of the applications.
           runbook_url: docs/operate/runbooks.md#droverapplicationunknown
       - alert: DroverRecoveryNotInEffect
         expr: max by (reason) (drover_bridge_plans_by_effects{status="False"}) > 0

@@ -18,7 +18,7 @@ import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../api/plan/type
 import { followMoves } from '../../../crd-bridge/plan/application/moves.js';
 import { listRevertRisks } from '../../../crd-bridge/plan/application/revert.js';
 import { awaitMove } from '../../../crd-bridge/plan/application/start.js';
-import { StartRejectedError } from '../../../crd-bridge/plan/start/start-rejected.js';
+import { StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { ObjectKey } from '../../../kube/object.js';

@@ -4476,11 +4476,11 @@ spec:
         severity: critical
     - alert: DroverApplicationUnknown
       annotations:
-        description: There is no recent survey or check for {{ $value }} of the applications,
-          so a failover may use an old inventory.
+        description: There is no recent survey, check or age of the data for {{ $value
+          }} of the applications.
         runbook_url: docs/operate/runbooks.md#droverapplicationunknown
         summary: The readiness of an application is unknown
-      expr: sum(max by (reason) (drover_bridge_applications_by_readiness{reason=~"Stale|NotEvaluated"}))
+      expr: sum(max by (reason) (drover_bridge_applications_by_readiness{reason=~"Stale|NotEvaluated|RPOUnknown"}))
         > 0
       for: 30m
       labels:

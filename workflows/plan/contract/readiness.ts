@@ -1,5 +1,12 @@
 /** The workflow that evaluates a plan's readiness, and its activity (O5.5). Part of the plan contract. */
-import type { Declarations, SiteReading, WorkloadsAction } from '../../../api/plan/types.js';
+import type {
+  Declarations,
+  LagRequest,
+  Probe,
+  RpoStatus,
+  SiteReading,
+  WorkloadsAction,
+} from '../../../api/plan/types.js';
 import type { RunIdentity } from '../contract.js';
 import type { PreflightOutcome } from './preflight.js';
 
@@ -18,6 +25,8 @@ export interface ReadinessInput {
   nestedKinds?: Record<string, string[]>;
   /** Set for an application: its sites are read, and no plan is checked (O13.4). */
   survey?: SurveyRequest;
+  /** Set if only the replication lag is read, at a target (O6.1). */
+  lag?: LagRequest;
   /** RFC 3339. After this time, the bridge no longer waits for the result. */
   notAfter: string;
   /** The bridge's seal over the other fields. */
@@ -35,10 +44,12 @@ export interface SurveyRequest {
   switch?: WorkloadsAction['switch'];
   /** What the last survey has found in Git, by site. */
   declarations?: Record<string, Declarations>;
+  /** The probes of the move to this site. Its reading gets their results (O13.11). */
+  probes?: { site: string; steps: Probe[] } | undefined;
 }
 
 /** Result of `drReadiness` and of its activity. The outcome of a survey has one reading for each site. */
-export interface ReadinessResult<Outcome = PreflightOutcome | SiteReading[]> {
+export interface ReadinessResult<Outcome = PreflightOutcome | SiteReading[] | RpoStatus> {
   outcome: Outcome;
   /** The worker's seal over the outcome and the workflow ID. */
   seal: string;

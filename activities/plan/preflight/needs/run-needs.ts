@@ -9,7 +9,7 @@ import type { Snapshot, SnapshotReference } from '../../../../api/plan/snapshot/
 import type { MergedParameters } from '../../../../api/plan/template/parameters.js';
 import { RenderError, renderString } from '../../../../api/plan/template/render.js';
 import { hasValueFrom } from '../../../../api/plan/template/value-from.js';
-import type { ManifestRef } from '../../../../api/plan/template/value-from.js';
+import type { LastSyncRef } from '../../../../api/plan/schema/objectives.js';
 import type { Action, Parameter } from '../../../../api/plan/types.js';
 import { mayScale } from '../../../../api/plan/undo/undo-settings.js';
 import { isOperatorKind } from '../../actions/objects/losses/claims.js';
@@ -173,9 +173,10 @@ function* listParameterLookups(
     yield* attributeTo(`parameter "${name}"`, listLookup(valueFrom?.manifestRef, context));
 }
 
-function* listLookup(ref: ManifestRef | undefined, context: NeedContext): Generator<Requirement> {
+function* listLookup(ref: LastSyncRef | undefined, context: NeedContext): Generator<Requirement> {
   if (ref === undefined) return;
-  yield { kind: 'lookup' };
+  if (ref.target === undefined) yield { kind: 'lookup' };
+  const target = yield* listTargetAccess(ref.target, context);
   const name = renderString(ref.name ?? '', context.scope).trim() || undefined;
   const on = {
     apiVersion: ref.apiVersion,
@@ -183,7 +184,18 @@ function* listLookup(ref: ManifestRef | undefined, context: NeedContext): Genera
     namespace: renderNamespace(ref.namespace, context),
     name,
   };
-  yield { kind: 'need', need: { verbs: [name === undefined ? 'list' : 'get'], on } };
+  yield { kind: 'need', need: { verbs: [name === undefined ? 'list' : 'get'], on }, target };
+}
+
+/** @returns the name of the target's Secret */
+function* listTargetAccess(
+  target: Action['target'],
+  context: NeedContext,
+): Generator<Requirement, string | undefined> {
+  const action = { type: 'Wait', target };
+  if (listTokenUses(action).length > 0) yield { kind: 'token' };
+  yield* listSecrets(action, context);
+  return target && renderString(target.kubeconfigSecretRef.name, context.scope);
 }
 
 function* listSecrets(action: Partial<Action>, context: NeedContext): Generator<Requirement> {
@@ -192,10 +204,7 @@ function* listSecrets(action: Partial<Action>, context: NeedContext): Generator<
 
 function* listCoverage(protects: Protects, context: NeedContext): Generator<Requirement> {
   for (const side of ['from', 'to'] as const) {
-    const action = { type: 'Wait', target: protects[side] };
-    if (listTokenUses(action).length > 0) yield { kind: 'token' };
-    yield* listSecrets(action, context);
-    const target = action.target && renderString(action.target.kubeconfigSecretRef.name, context.scope);
+    const target = yield* listTargetAccess(protects[side], context);
     for (const need of listCoverageNeeds(protects, side)) yield { kind: 'need', need, target };
   }
 }

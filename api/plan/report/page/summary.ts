@@ -138,8 +138,8 @@ function dataTile({ objectives: { rpo } }: RunReport): Html | undefined {
     label: 'Data at risk (RPO)',
     value: measured === undefined ? 'Unknown' : formatGoDuration(measured),
     tone: OBJECTIVE_TONES.get(state),
-    meter: renderMeter(measured, target),
-    note: describeTarget(state, target),
+    meter: renderMeter(measured, target ?? ''),
+    note: target === undefined ? 'No target' : describeTarget(state, target),
   });
 }
 

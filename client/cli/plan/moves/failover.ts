@@ -1,6 +1,7 @@
 /** `drover failover`, for one application and for all that leave a site (O12.17). */
 import { countOf } from '../../../../api/core/text.js';
 import { findOtherSite, findSiteState, movePlanName } from '../../../../api/plan/application/moves.js';
+import { formatDataAge } from '../../../../api/plan/application/data-age.js';
 import { APPLICATION_KIND_NAME, APPLICATION_TYPE } from '../../../../api/plan/application/names.js';
 import { decideNextMove } from '../../../../api/plan/application/next-move.js';
 import type { Move, MoveRequest, NextMove } from '../../../../api/plan/application/next-move.js';
@@ -112,7 +113,7 @@ export async function moveGroup(
   const group = await selectMoves(context, selection);
   const entries = group.moves.map((move) => ({ ...move, next: decideNextMove(move, options) }));
   const print = options.dryRun === true ? terminal.out : terminal.note;
-  for (const line of renderEntries(entries)) print(line);
+  for (const line of renderEntries(entries, group.cluster.kube.now())) print(line);
   const wanted = entries.flatMap((one) =>
     'spec' in one.next ? { ...one, subject: one.application, spec: one.next.spec } : [],
   );
@@ -152,9 +153,9 @@ function describeNextMove(next: NextMove): string {
   }
 }
 
-const renderEntries = (entries: readonly (Move & { next: NextMove })[]): string[] =>
+const renderEntries = (entries: readonly (Move & { next: NextMove })[], now: number): string[] =>
   renderTextTable(
-    ['APPLICATION', 'PRIORITY', 'TO', 'GAPS', 'MOVE'],
+    ['APPLICATION', 'PRIORITY', 'TO', 'GAPS', 'DATA AGE', 'MOVE'],
     entries.map(({ application, to, next }) =>
       [
         qualifiedNameOf(application),
@@ -163,6 +164,7 @@ const renderEntries = (entries: readonly (Move & { next: NextMove })[]): string[
         application.status?.surveyedAt === undefined
           ? 'unknown'
           : String(application.status.gaps?.length ?? 0),
+        next.kind === 'there' ? '' : formatDataAge(application, to, now),
         describeNextMove(next),
       ].map(oneLine),
     ),

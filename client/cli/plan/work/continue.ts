@@ -1,7 +1,7 @@
 import { printable } from '../../../../api/core/text.js';
 import { asWarning, relayWarning, type Warning } from '../../../../api/core/warning.js';
 import { checkContinuable, needsOverride, splitOutline } from '../../../../api/plan/continuation.js';
-import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
 import { listPlacedActions } from '../../../../api/plan/undo/placed-actions.js';
 import { formatActions } from '../../../../api/plan/undo/revert-choices.js';
 import { isCaughtUpBy } from '../../../shared/catch-ups.js';
@@ -17,9 +17,11 @@ import { resolveCaughtUpRun } from '../caught-up-run.js';
 import type { NewExecutionOptions } from '../commands/shared.js';
 import { parseExecutionArgument } from '../name-argument.js';
 import { parseParams } from '../params.js';
-import { getObject } from '../resources.js';
+import { getObject, keyFor } from '../resources.js';
 import { createExecution, reportCreatedExecution } from '../start-execution.js';
 import { listOwedSteps, OWED_STOPS } from '../../../../api/plan/runs/owed-steps.js';
+import { ignoring, isForbidden } from '../../../../kube/error.js';
+import { listDataFacts } from '../data-at-risk.js';
 import { listAcceptFacts, parseAccept } from '../consent.js';
 
 /** Options of `drover continue`. */
@@ -82,6 +84,10 @@ async function continueRun(
     onWarning: (answer) => answers.push(relayWarning(printable(answer))),
   });
   const outline = readOutline(answers) ?? guessOutline(predecessor, answers);
+  const isEscalated = spec.runMode === 'Emergency' && predecessor.spec.runMode !== 'Emergency';
+  const plan = isEscalated
+    ? await kube.get<DRPlan>(keyFor('DRPlan', namespace, spec.planRef)).catch(ignoring(isForbidden))
+    : undefined;
   const facts: ConfirmationPrompt['facts'] = [
     ['context', `${cluster.context} (${kube.server})`],
     ['namespace', namespace],
@@ -89,6 +95,7 @@ async function continueRun(
     ['continues', `${earlier} (${predecessor.status?.phase}) in run mode ${spec.runMode ?? 'Planned'}`],
     ...(options.param ?? []).map((change) => ['changes', change] as const),
     ...outline.facts,
+    ...(await listDataFacts(kube, plan)),
     ...listAcceptFacts(spec),
     ['execution', wanted.name],
   ];

@@ -18,6 +18,7 @@ import { buildProposalSpec, type ProposalOptions } from '../proposal-options.js'
 import { preflightPlan } from '../preflight.js';
 import { fallBackToPreview } from '../preview.js';
 import { getCurrentPlan } from '../current-plan.js';
+import { listDataFacts } from '../data-at-risk.js';
 import { keyFor } from '../resources.js';
 import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
 import { describeProblems } from '../../../../api/core/problem.js';
@@ -79,6 +80,7 @@ export async function executePlanCommand(
         ? []
         : [['parameters', params.map((param) => `${param.name}=${param.value}`).join(' ')] as const]),
       ...(drill === undefined ? [] : [['fence', describeFence(drill.fence)] as const]),
+      ...(options.runMode === 'Emergency' ? await listDataFacts(kube, plan) : []),
       ...listAcceptFacts(options),
       ['execution', name],
     ],

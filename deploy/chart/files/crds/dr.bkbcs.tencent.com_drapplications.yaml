@@ -34,6 +34,10 @@ spec:
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
           description: Ready reason
+        - name: Data-Age
+          type: date
+          jsonPath: .status.data.lastSync
+          description: The most that the standby's data can be behind. Empty if unknown.
         - name: Surveyed
           type: date
           jsonPath: .status.surveyedAt
@@ -109,6 +113,9 @@ spec:
                   properties:
                     rto:
                       description: "Recovery time objective: the longest that a recovery may take, such as 15m."
+                      x-kubernetes-preserve-unknown-fields: true
+                    rpo:
+                      description: "Recovery point objective: the oldest that the last replication may be, such as 5m."
                       x-kubernetes-preserve-unknown-fields: true
                 exclude:
                   description: Workloads and pods that a move leaves alone, as Kind/name or namespace/Kind/name.
@@ -823,6 +830,40 @@ spec:
                   description: When the last survey of the sites began. A move or a new spec clears it.
                   type: string
                   format: date-time
+                data:
+                  description: How new the standby's data was at the last survey.
+                  type: object
+                  properties:
+                    site:
+                      description: The standby site, which was read.
+                      type: string
+                    lastSync:
+                      description: That of the oldest entry. Absent if any is unknown.
+                      type: string
+                      format: date-time
+                    entries:
+                      description: The data entries that are not disposable.
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: The age of one data entry.
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the entry.
+                            type: string
+                          lastSync:
+                            description: The site has all writes up to this time.
+                            type: string
+                            format: date-time
+                          message:
+                            description: Why that time is unknown.
+                            type: string
+                        required:
+                          - name
+                  required:
+                    - site
+                    - entries
                 inventory:
                   description: What the application runs at its active site.
                   type: object

@@ -1597,19 +1597,21 @@ spec:
                       type: object
                       properties:
                         target:
-                          description: The plan's rpo when the run started.
+                          description: The rpo of the plan or application when the run started.
                           type: string
                         measured:
                           description: Age of the last replication when the run started.
                           type: string
                         state:
-                          description: Met, Missed or Unknown.
+                          description: Met, Missed, Unknown, or Measured if there is no target.
                           type: string
                         message:
                           description: Why the age is unknown.
                           type: string
+                        stage:
+                          description: "In a move: the stage whose outputs lastSync give the age."
+                          type: string
                       required:
-                        - target
                         - state
                     criticalPath:
                       description: The 50 longest segments of the recovery time, in time order.

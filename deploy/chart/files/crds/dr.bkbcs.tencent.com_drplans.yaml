@@ -1114,6 +1114,119 @@ spec:
                                 - Any
                                 - All
                               type: string
+                            target:
+                              description: The cluster that has the object (default Drover's own).
+                              type: object
+                              properties:
+                                kubeconfigSecretRef:
+                                  description: "Kubeconfig of the cluster, with inline data only: certificate-authority-data, and a token or a client certificate unless auth is set."
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Name of the Secret, in the plan's namespace. May be a placeholder.
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                    key:
+                                      description: Key in the Secret (default "kubeconfig").
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                  required:
+                                    - name
+                                auth:
+                                  description: Authenticates with the cloud identity of the plan's ServiceAccount. Set exactly one field.
+                                  type: object
+                                  properties:
+                                    eks:
+                                      description: An IAM role, for Amazon EKS.
+                                      type: object
+                                      properties:
+                                        region:
+                                          description: Region to sign for, such as us-east-1.
+                                          minLength: 1
+                                          maxLength: 253
+                                          type: string
+                                        roleArn:
+                                          description: IAM role to assume with a token of the plan's ServiceAccount.
+                                          minLength: 1
+                                          maxLength: 2048
+                                          type: string
+                                        tokenAudience:
+                                          description: Audience of that token (default sts.amazonaws.com).
+                                          minLength: 1
+                                          maxLength: 1024
+                                          type: string
+                                        stsUrl:
+                                          description: STS endpoint for roleArn (default https://sts.REGION.amazonaws.com).
+                                          minLength: 1
+                                          maxLength: 8192
+                                          type: string
+                                        clusterName:
+                                          description: Name of the cluster in EKS.
+                                          minLength: 1
+                                          maxLength: 253
+                                          type: string
+                                      required:
+                                        - region
+                                        - roleArn
+                                        - clusterName
+                                    oauth2:
+                                      description: "An access token: set tokenExchange for GKE, or clientAssertion for AKS."
+                                      type: object
+                                      properties:
+                                        tokenUrl:
+                                          description: URL of the token endpoint.
+                                          minLength: 1
+                                          maxLength: 8192
+                                          type: string
+                                        scopes:
+                                          description: Scopes to request.
+                                          maxItems: 64
+                                          type: array
+                                          items:
+                                            minLength: 1
+                                            maxLength: 1024
+                                            type: string
+                                        audience:
+                                          description: The audience parameter of the token request.
+                                          minLength: 1
+                                          maxLength: 1024
+                                          type: string
+                                        params:
+                                          description: Further parameters of the token request, such as resource. Not for secrets.
+                                          type: object
+                                          additionalProperties:
+                                            type: string
+                                        clientAssertion:
+                                          description: Authenticates the client with a token of the plan's ServiceAccount, as for Microsoft Entra.
+                                          type: object
+                                          properties:
+                                            clientId:
+                                              description: ID of the client.
+                                              minLength: 1
+                                              maxLength: 1024
+                                              type: string
+                                            tokenAudience:
+                                              description: Audience of the ServiceAccount token (default api://AzureADTokenExchange).
+                                              minLength: 1
+                                              maxLength: 1024
+                                              type: string
+                                          required:
+                                            - clientId
+                                        tokenExchange:
+                                          description: Exchanges a token of the plan's ServiceAccount (RFC 8693), as for Google Cloud.
+                                          type: object
+                                          properties:
+                                            tokenAudience:
+                                              description: "Audience of the ServiceAccount token (default: the value of audience)."
+                                              minLength: 1
+                                              maxLength: 1024
+                                              type: string
+                                      required:
+                                        - tokenUrl
+                              required:
+                                - kubeconfigSecretRef
                           required:
                             - apiVersion
                             - kind

@@ -1,14 +1,14 @@
 /** Reads a parameter value from an object in the cluster (S1.23). */
-import { isObject } from '../../../api/core/json.js';
-import { findByPath, readJsonPath } from '../../../api/core/expressions/json-path.js';
-import type { ResolvedValue } from '../../../api/plan/snapshot/snapshot-types.js';
-import type { ManifestRef } from '../../../api/plan/template/value-from.js';
-import type { Scalar } from '../../../api/plan/types.js';
-import type { KubeClient } from '../../../kube/client.js';
-import { isRetryable, KubeError } from '../../../kube/error.js';
-import type { KubeObject } from '../../../kube/object.js';
-import { listPages } from '../../../kube/pages.js';
-import { rejectStart } from './start-rejected.js';
+import { isObject } from '../../api/core/json.js';
+import { findByPath, readJsonPath } from '../../api/core/expressions/json-path.js';
+import type { ResolvedValue } from '../../api/plan/snapshot/snapshot-types.js';
+import type { ManifestRef } from '../../api/plan/template/value-from.js';
+import type { Scalar } from '../../api/plan/types.js';
+import type { KubeClient } from '../../kube/client.js';
+import { isRetryable, KubeError } from '../../kube/error.js';
+import type { KubeObject } from '../../kube/object.js';
+import { listPages } from '../../kube/pages.js';
+import { rejectStart } from '../../api/plan/runs/start-rejected.js';
 
 const LET_BRIDGE_IMPERSONATE =
   "grant the bridge permission to impersonate it, with parameterValues: true for this namespace in the chart's planNamespaces, or as in deploy/rbac/plan-namespace.yaml of the Drover package";

@@ -1,8 +1,8 @@
-import { describeProblems, errorsOf } from '../../../api/core/problem.js';
-import type { Problem } from '../../../api/core/problem.js';
-import type { Refusal } from '../../../api/core/refusal.js';
-import type { Reason } from '../../../api/plan/reasons.js';
-import type { RenderReason } from '../../../api/plan/template/render-scope.js';
+import { describeProblems, errorsOf } from '../../core/problem.js';
+import type { Problem } from '../../core/problem.js';
+import type { Refusal } from '../../core/refusal.js';
+import type { Reason } from '../reasons.js';
+import type { RenderReason } from '../template/render-scope.js';
 
 /** Thrown to abort the preparation of a start from any call depth. Caught by `prepare`. */
 export class StartRejectedError extends Error {

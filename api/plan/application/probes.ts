@@ -1,0 +1,90 @@
+/**
+ * A probe is a step of an entry's workflow that only reads, and has the output `lastSync` or `gap`. Each survey runs the probes
+ * of the move to the standby (O13.11). The functions are pure.
+ */
+import { truncateWithEllipsis } from '../../core/text.js';
+import { changesNothing } from '../actions/action-defaults.js';
+import { listPlannedSteps } from '../forecast/planned-steps.js';
+import { parseSyncTime, SYNC_TIME_RULE } from '../objectives/lag.js';
+import { quoteLiveText } from '../quote-live-value.js';
+import type { ActionAddress, ActionBody } from '../snapshot/run.js';
+import type { Snapshot } from '../snapshot/snapshot-types.js';
+import type { Action } from '../types.js';
+import { GAP_OUTPUT, LAST_SYNC_OUTPUT } from './data-age.js';
+import { groupEntries, listStepEntries } from './plans.js';
+import type { DataAge, DataEntryAge, DRApplicationSpec, SiteGap } from './schema.js';
+
+export interface Probe {
+  /** Such as `data/db`. */
+  entry: string;
+  at: ActionAddress;
+  body: ActionBody;
+}
+
+export interface ProbeResult {
+  entry: string;
+  /** It declares `lastSync`, whether or not that has a value. */
+  measuresAge: boolean;
+  lastSync?: string | undefined;
+  gap?: string | undefined;
+  /** Why it has no result. */
+  doubt?: string | undefined;
+}
+
+const MAX_MESSAGE_CHARACTERS = 500;
+
+const isProbe = (action: Action): boolean =>
+  (action.wait?.for ?? action.exec) !== undefined &&
+  changesNothing(action) &&
+  action.hookType === undefined &&
+  action.site === undefined &&
+  action.secretOutputs === undefined &&
+  [LAST_SYNC_OUTPUT, GAP_OUTPUT].some((name) => name in (action.outputs ?? {}));
+
+/** @param snapshot of a Planned move */
+export const listProbes = (snapshot: Snapshot, spec: DRApplicationSpec): Probe[] =>
+  [...listPlannedSteps(snapshot)].flatMap(({ at, stage, body, conditions }) => {
+    if ((stage !== 'data' && stage !== 'traffic') || conditions.own !== 'true' || !isProbe(body.action))
+      return [];
+    const entry = groupEntries(stage, spec)[at.workflow]?.[0];
+    return entry === undefined ? [] : { entry: `${stage}/${entry.name}`, at, body };
+  });
+
+export const listProbeGaps = (results: readonly ProbeResult[], site: string): SiteGap[] =>
+  results.flatMap(({ entry, gap }) =>
+    gap === undefined ? [] : { reason: 'EntryNotReady', subject: entry, site, message: `${entry}: ${gap}` },
+  );
+
+/**
+ * @param results or why the site has none
+ * @param now Unix milliseconds
+ * @returns undefined if no data has to move
+ */
+export function judgeDataAge(
+  spec: DRApplicationSpec,
+  { site, results, now }: { site: string; results: readonly ProbeResult[] | string; now: number },
+): DataAge | undefined {
+  const entries = listStepEntries(spec).data.map(({ name, workflowRef }): DataEntryAge => {
+    const unknown = (why: string): DataEntryAge => ({
+      name,
+      message: truncateWithEllipsis(why, MAX_MESSAGE_CHARACTERS),
+    });
+    if (workflowRef === undefined) return unknown('a person moves it');
+    if (typeof results === 'string') return unknown(results);
+    const own = results.filter(({ entry, measuresAge }) => entry === `data/${name}` && measuresAge);
+    if (own.length === 0)
+      return unknown(`workflow "${workflowRef.name}" has no probe with the output ${LAST_SYNC_OUTPUT}`);
+    const unread = own.find(({ lastSync }) => parseSyncTime(lastSync, now) === undefined);
+    if (unread === undefined)
+      return {
+        name,
+        lastSync: new Date(
+          Math.min(...own.map(({ lastSync }) => parseSyncTime(lastSync, now) ?? 0)),
+        ).toISOString(),
+      };
+    if (unread.lastSync === undefined) return unknown(unread.doubt ?? `${site} reports no replication`);
+    return unknown(`${LAST_SYNC_OUTPUT} is "${quoteLiveText(unread.lastSync, 60)}"; it ${SYNC_TIME_RULE}`);
+  });
+  if (entries.length === 0) return undefined;
+  return { site, lastSync: entries.map(({ lastSync = '' }) => lastSync).sort()[0] || undefined, entries };
+}
