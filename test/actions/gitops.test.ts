@@ -146,7 +146,10 @@ describe.concurrent('with Argo CD', () => {
   });
 
   const REFRESH = 'argocd.argoproj.io/refresh';
-  async function answerRefresh({ application, web, read }, { putsCountBack }) {
+  async function answerRefresh(
+    { application, web, read }: Awaited<ReturnType<typeof deploy>>,
+    { putsCountBack },
+  ) {
     await poll(async () => (await read(application)).metadata.annotations?.[REFRESH]);
     const { annotations } = (await read(web)).metadata;
     const synced = { ...web, metadata: { ...web.metadata, annotations } };
