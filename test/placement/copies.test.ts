@@ -116,14 +116,14 @@ it('counts and names an application that starts without data [P29.5]', LONG_TIME
       /app: west has none of .*\n.*1 available, 0 stuck, 1 without data\nheld, .*empty-\w+\/app/,
     ),
   ]);
-  expect([(await failOver('--no-strict')).code, (await failOver('--accept-loss')).code]).toEqual([0, 0]);
+  expect((await failOver('--no-strict')).code).toBe(0);
   await app.waitForEvent('WithoutData');
   await env.reset();
   await app.waitForCondition('Stuck', 'NoClaimsProtected');
   expect(
     await env.east.kube.get({ ...SIM_KINDS.claim, namespace: app.namespace, name: 'data' }),
   ).toBeDefined();
-  await app.annotate('resolve', '2/F9/skip');
+  expect((await failOver('--accept-loss')).code).toBe(0);
   await app.until(isDrpcIdle);
   await app.remove();
 });
