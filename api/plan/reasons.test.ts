@@ -41,7 +41,7 @@ describe('the catalog of reasons', () => {
 
   it('lists each reason once, and only reasons that the code has [O9.2]', () => {
     expect(catalog.filter((name, index) => catalog.indexOf(name) !== index)).toEqual([]);
-    const code = ['api', 'activities', 'crd-bridge', 'kube', 'restore', 'workflows']
+    const code = ['api', 'activities', 'crd-bridge', 'kube', 'restore', 'shared', 'workflows']
       .flatMap((folder) => readAll(folder, /(?<!\.test)\.ts$/))
       .join('\n');
     const literals = new Set([...code.matchAll(/'([A-Z]\w+)'/g)].map(([, name]) => name));

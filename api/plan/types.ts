@@ -51,7 +51,6 @@ export type { AbandonedAction, Preemption, Unreachable } from './schema/outage.j
 export type { StepCounts } from './schema/readiness.js';
 export type { LagRequest } from './objectives/lag.js';
 export type { RpoStatus } from './schema/objectives.js';
-export type { Probe } from './application/probes.js';
 export type { SiteReading } from './application/survey.js';
 export type { Declarations } from './application/inventory.js';
 export type { Coverage } from './schema/coverage.js';

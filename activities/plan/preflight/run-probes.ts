@@ -1,6 +1,7 @@
 /** Runs the probes of an application's workflows outside a run (O13.11). They only read. */
 import { GAP_OUTPUT, LAST_SYNC_OUTPUT } from '../../../api/plan/application/data-age.js';
-import type { Probe, ProbeResult } from '../../../api/plan/application/probes.js';
+import type { ProbeResult } from '../../../api/plan/application/inventory.js';
+import type { Probe } from '../../../api/plan/snapshot/run.js';
 import type { ActionType } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';

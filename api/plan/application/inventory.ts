@@ -101,3 +101,13 @@ export type SurveyGapReason =
   | 'SwitchMissing'
   | 'NotListable'
   | 'MissingNamespace';
+
+export interface ProbeResult {
+  entry: string;
+  /** It declares `lastSync`, whether or not that has a value. */
+  measuresAge: boolean;
+  lastSync?: string | undefined;
+  gap?: string | undefined;
+  /** Why it has no result. */
+  doubt?: string | undefined;
+}

@@ -7,29 +7,13 @@ import { changesNothing } from '../actions/action-defaults.js';
 import { listPlannedSteps } from '../forecast/planned-steps.js';
 import { parseSyncTime, SYNC_TIME_RULE } from '../objectives/lag.js';
 import { quoteLiveText } from '../quote-live-value.js';
-import type { ActionAddress, ActionBody } from '../snapshot/run.js';
+import type { Probe } from '../snapshot/run.js';
 import type { Snapshot } from '../snapshot/snapshot-types.js';
 import type { Action } from '../types.js';
 import { GAP_OUTPUT, LAST_SYNC_OUTPUT } from './data-age.js';
+import type { ProbeResult } from './inventory.js';
 import { groupEntries, listStepEntries } from './plans.js';
-import type { DataAge, DataEntryAge, DRApplicationSpec, SiteGap } from './schema.js';
-
-export interface Probe {
-  /** Such as `data/db`. */
-  entry: string;
-  at: ActionAddress;
-  body: ActionBody;
-}
-
-export interface ProbeResult {
-  entry: string;
-  /** It declares `lastSync`, whether or not that has a value. */
-  measuresAge: boolean;
-  lastSync?: string | undefined;
-  gap?: string | undefined;
-  /** Why it has no result. */
-  doubt?: string | undefined;
-}
+import type { DataAge, DataEntryAge, DRApplicationSpec } from './schema.js';
 
 const MAX_MESSAGE_CHARACTERS = 500;
 
@@ -49,11 +33,6 @@ export const listProbes = (snapshot: Snapshot, spec: DRApplicationSpec): Probe[]
     const entry = groupEntries(stage, spec)[at.workflow]?.[0];
     return entry === undefined ? [] : { entry: `${stage}/${entry.name}`, at, body };
   });
-
-export const listProbeGaps = (results: readonly ProbeResult[], site: string): SiteGap[] =>
-  results.flatMap(({ entry, gap }) =>
-    gap === undefined ? [] : { reason: 'EntryNotReady', subject: entry, site, message: `${entry}: ${gap}` },
-  );
 
 /**
  * @param results or why the site has none

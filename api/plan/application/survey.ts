@@ -2,7 +2,12 @@
 import { canonicalJson } from '../../core/json.js';
 import { countOf, truncateWithEllipsis } from '../../core/text.js';
 import { withoutRegistry } from '../workloads.js';
-import { MAX_INVENTORY_ITEMS, type InventoryContents, type SiteSurvey } from './inventory.js';
+import {
+  MAX_INVENTORY_ITEMS,
+  type InventoryContents,
+  type ProbeResult,
+  type SiteSurvey,
+} from './inventory.js';
 import {
   applyLosses,
   dropRemoved,
@@ -14,7 +19,6 @@ import {
   STARTED_LISTS,
   withRunningElsewhere,
 } from './losses.js';
-import { listProbeGaps, type ProbeResult } from './probes.js';
 import {
   MAX_GAPS,
   MAX_NAMED_RUNNING,
@@ -172,6 +176,11 @@ function updateInventory(
   const { contents, held } = mergeInventory(status, { ...whole, claims, entryPoints }, now);
   return { inventory: record(contents, source.site), held: held.length === 0 ? undefined : held };
 }
+
+const listProbeGaps = (results: readonly ProbeResult[], site: string): SiteGap[] =>
+  results.flatMap(({ entry, gap }) =>
+    gap === undefined ? [] : { reason: 'EntryNotReady', subject: entry, site, message: `${entry}: ${gap}` },
+  );
 
 /** An outage closes no gap, and it is when the gaps matter. */
 function listSiteGaps(reading: SiteReading, before: readonly SiteGap[]): SiteGap[] {

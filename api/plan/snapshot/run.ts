@@ -307,3 +307,11 @@ export interface UndoStageInput {
   /** Outputs that several steps read and that are too large to repeat in each step. */
   views?: OutputViews[string][];
 }
+
+/** A step that the survey of an application runs (O13.11). */
+export interface Probe {
+  /** Such as `data/db`. */
+  entry: string;
+  at: ActionAddress;
+  body: ActionBody;
+}

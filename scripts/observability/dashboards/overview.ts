@@ -131,6 +131,13 @@ export const OVERVIEW_DASHBOARD: Dashboard = {
           queries: [maxAcrossReplicas('drover_bridge_plans_by_readiness', ['status', 'reason'])],
         },
         {
+          title: "Age of the standby's data",
+          none: 'No application reports it',
+          description: 'The oldest data among the applications, by their last survey.',
+          unit: 's',
+          queries: [{ expr: 'max(drover_bridge_application_data_age_seconds)', legend: 'oldest' }],
+        },
+        {
           title: 'Readiness evaluations',
           none: 'No evaluations',
           description:

@@ -2,11 +2,11 @@
 import type {
   Declarations,
   LagRequest,
-  Probe,
   RpoStatus,
   SiteReading,
   WorkloadsAction,
 } from '../../../api/plan/types.js';
+import type { Probe } from '../../../api/plan/snapshot/run.js';
 import type { RunIdentity } from '../contract.js';
 import type { PreflightOutcome } from './preflight.js';
 

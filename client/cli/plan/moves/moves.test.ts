@@ -137,7 +137,7 @@ describe('failover --from [O12.17]', () => {
     ['failover --from c', 'has the site "c"; their sites are a, b'],
     ['failover web', '--to SITE is missing'],
     ['failover web --to c', 'the sites of web are a and b, and it runs at a'],
-    ['failover web --to a', 'already runs at a alone'],
+    ['failover web --to a --run-mode Emergency', 'already runs at a alone'],
     ['failover web --from a', '--from takes the place of'],
     ['failover --from a --selector=', '--selector is empty'],
     ['failover -A', '-A and -l need --from'],
