@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { Agent } from 'undici';
+import type { Refusal } from '../../../api/core/refusal.js';
 import { renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { ActionTarget } from '../../../api/plan/types.js';
@@ -16,7 +17,7 @@ import { EgressRefused } from '../../core/egress.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { Peer } from './contact.js';
 import { refuseAction } from './failure.js';
-import type { AttemptResult } from './handler.js';
+import type { Attempt, AttemptResult } from './handler.js';
 import { KUBECONFIG_USER } from '../../core/kube-errors.js';
 import { readSecretKey } from '../../core/secrets.js';
 import type { SecretReader } from '../../core/secrets.js';
@@ -103,6 +104,20 @@ export function createTargetConnector(egress: EgressPolicy, traceRequest?: Trace
       return connection.target;
     },
   };
+}
+
+/** Opens a target with the plan's account, if the policy allows that cluster. */
+export async function openAllowedTarget(
+  target: ActionTarget,
+  access: Pick<Attempt, 'kube' | 'scope' | 'signal' | 'policy' | 'cloud'> & { namespace: string },
+  targets: TargetConnector,
+): Promise<TargetConnection | Refusal> {
+  const { kube, namespace, signal, scope, policy } = access;
+  const opened = await targets.open(target, scope, { kube, namespace, signal }, access);
+  if ('kind' in opened) return opened;
+  const { hostname, port } = opened.server;
+  const message = policy.refuseCluster(hostname, Number(port) || 443);
+  return message === undefined ? opened : { reason: 'PolicyRefused', message };
 }
 
 function connect(

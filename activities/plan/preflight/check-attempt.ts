@@ -3,11 +3,11 @@ import { pino } from 'pino';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { fieldManager, idempotencyKey } from '../../../api/plan/naming.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
-import type { ActionTarget, ActionType } from '../../../api/plan/types.js';
+import type { ActionType } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import type { Attempt } from '../attempt/handler.js';
-import type { TargetConnection, TargetConnector } from '../attempt/target.js';
+import { openAllowedTarget, type TargetConnector } from '../attempt/target.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 
 export type CheckAccess = Pick<Attempt, 'kube' | 'identity' | 'policy' | 'cloud' | 'signal'> &
@@ -66,25 +66,11 @@ export function buildCheckAttempt(
   };
 }
 
-/** Opens a target with the plan's account, if the policy allows that cluster. */
-export async function openCheckTarget(
-  target: ActionTarget,
-  access: Pick<Attempt, 'kube' | 'scope' | 'signal' | 'policy' | 'cloud'> & { namespace: string },
-  targets: TargetConnector,
-): Promise<TargetConnection | Refusal> {
-  const { kube, namespace, signal, scope, policy } = access;
-  const opened = await targets.open(target, scope, { kube, namespace, signal }, access);
-  if ('kind' in opened) return opened;
-  const { hostname, port } = opened.server;
-  const message = policy.refuseCluster(hostname, Number(port) || 443);
-  return message === undefined ? opened : { reason: 'PolicyRefused', message };
-}
-
 /** Returns the attempt with the client for the action's cluster. */
 export async function connectAttempt(attempt: Attempt, targets: TargetConnector): Promise<Attempt | Refusal> {
   const { action, kube, task } = attempt;
   if (action.target === undefined) return attempt;
-  const target = await openCheckTarget(
+  const target = await openAllowedTarget(
     action.target,
     { ...attempt, namespace: task.run.plan.namespace },
     targets,

@@ -7,8 +7,8 @@ import type { SurveyRequest } from '../../../workflows/plan/contract/readiness.j
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 import { surveySite } from '../actions/workloads/survey.js';
 import { openPlanAccount } from '../attempt/plan-account.js';
-import { createTargetConnector } from '../attempt/target.js';
-import { buildEmptyScope, openCheckTarget } from './check-attempt.js';
+import { createTargetConnector, openAllowedTarget } from '../attempt/target.js';
+import { buildEmptyScope } from './check-attempt.js';
 import { monitorCheck, type SnapshotCheckDeps } from './check-snapshot.js';
 import { runProbes } from './run-probes.js';
 
@@ -26,7 +26,7 @@ export function createSiteReader(
       if ('reason' in account) return sites.map((site) => unreadable(site, account.message));
       const access = { ...account, signal, namespace: run.namespace, scope: buildEmptyScope(run.plan.name) };
       const read = async (site: string): Promise<SiteReading> => {
-        const opened = await openCheckTarget(
+        const opened = await openAllowedTarget(
           { kubeconfigSecretRef: { name: site } },
           access,
           connector,

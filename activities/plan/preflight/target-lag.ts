@@ -5,9 +5,9 @@ import { measureLag, toUnknownLag } from '../../../shared/lookups/replication-la
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import { openPlanAccount } from '../attempt/plan-account.js';
-import { createTargetConnector, type TargetConnector } from '../attempt/target.js';
+import { createTargetConnector, openAllowedTarget, type TargetConnector } from '../attempt/target.js';
 import { createCredentialBroker } from '../cloud/broker.js';
-import { buildEmptyScope, openCheckTarget, type CheckAccess } from './check-attempt.js';
+import { buildEmptyScope, type CheckAccess } from './check-attempt.js';
 import { monitorCheck, type SnapshotCheckDeps } from './check-snapshot.js';
 
 const LIMIT_MS = 10_000;
@@ -42,7 +42,7 @@ export async function measureLagAtTarget(
     const cluster =
       target === undefined
         ? access
-        : await openCheckTarget(target, { ...access, scope: buildEmptyScope('') }, targets);
+        : await openAllowedTarget(target, { ...access, scope: buildEmptyScope('') }, targets);
     if ('reason' in cluster) throw new Error(cluster.message);
     return await measureLag(request, cluster);
   } catch (error) {

@@ -11,7 +11,7 @@ import type { ReadBackInput } from '../../../workflows/plan/contract/read-back.j
 import { openPlanAccount } from '../attempt/plan-account.js';
 import type { PlanAccountDeps } from '../attempt/plan-account.js';
 import { withPolicyGuard } from '../attempt/policies.js';
-import type { TargetConnector } from '../attempt/target.js';
+import { openAllowedTarget, type TargetConnector } from '../attempt/target.js';
 import type { CredentialBroker } from '../cloud/broker.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 
@@ -75,14 +75,16 @@ export function createClusterOpener(
     if (body.action.target === undefined) return toCluster(kube, '', policy);
     const view = { run, direction: 'forward', outputs: {}, phases: {}, overrides } as const;
     const { scope } = resolveActionScope(view, { ...body, passed: undefined });
-    const reader = { kube, namespace: run.plan.namespace, signal };
-    const target = await deps.targets.open(body.action.target, scope, reader, {
-      cloud: deps.credentials(run),
+    const access = {
+      kube,
+      namespace: run.plan.namespace,
+      signal,
+      scope,
       policy,
-    });
-    if ('kind' in target) throw new NotReadable(target.message);
-    const refused = policy.refuseCluster(target.server.hostname, Number(target.server.port) || 443);
-    if (refused !== undefined) throw new NotReadable(refused);
+      cloud: deps.credentials(run),
+    };
+    const target = await openAllowedTarget(body.action.target, access, deps.targets);
+    if ('reason' in target) throw new NotReadable(target.message);
     return toCluster(withPolicyGuard(target.kube, policy), target.peer.name, policy);
   };
 }

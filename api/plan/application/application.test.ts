@@ -288,7 +288,7 @@ describe('a release that starts a workload at the wrong site', () => {
   });
 });
 
-it('remembers that the old site has run again, until a run stops it anew [O13.7]', () => {
+it('remembers that the old site was restarted, until a run stops it again [O13.7]', () => {
   const halfway = move(HEALTHY, 'b', 'Cancelled', { stop: {} });
   const restarted = survey(survey(halfway, 20, site('a', LIVE)), 25, silent('a'));
   const states = [

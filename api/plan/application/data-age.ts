@@ -14,6 +14,8 @@ const hasData = ({ spec }: DRApplication): boolean =>
 const findDataAt = ({ status }: DRApplication, site: string): DataAge | undefined =>
   status?.data?.site === site ? status.data : undefined;
 
+const formatAge = (time: string, now: number): string => formatMeasured(Math.max(0, now - Date.parse(time)));
+
 function describeUnknown(data: DataAge | undefined, site: string): string {
   const entry = data?.entries.find(({ lastSync }) => lastSync === undefined);
   const why = entry === undefined ? 'it has not been read' : `${entry.name}: ${entry.message}`;
@@ -30,7 +32,7 @@ export function describeDataAtRisk(application: DRApplication, to: string, now: 
   if (!hasData(application)) return undefined;
   const [data, rpo] = [findDataAt(application, to), application.spec.objectives?.rpo];
   if (data?.lastSync === undefined) return describeUnknown(data, to);
-  const age = formatMeasured(Math.max(0, now - Date.parse(data.lastSync)));
+  const age = formatAge(data.lastSync, now);
   return `${to} has the data up to ${data.lastSync} (${age} old${rpo === undefined ? '' : `, RPO ${rpo}`}), and newer writes may be lost`;
 }
 
@@ -38,7 +40,7 @@ export function describeDataAtRisk(application: DRApplication, to: string, now: 
 export function formatDataAge(application: DRApplication, to: string, now: number): string {
   if (!hasData(application)) return 'no data';
   const { lastSync } = findDataAt(application, to) ?? {};
-  return lastSync === undefined ? 'unknown' : formatMeasured(Math.max(0, now - Date.parse(lastSync)));
+  return lastSync === undefined ? 'unknown' : formatAge(lastSync, now);
 }
 
 /** The age as the last survey found it, so that the time between two surveys misses no objective. */

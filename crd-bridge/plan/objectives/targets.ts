@@ -23,6 +23,9 @@ export interface StartingRun {
   predecessor?: DRPlanExecution | undefined;
 }
 
+const isEmergencyExecute = ({ runMode, operationType }: DRPlanExecution['spec']): boolean =>
+  runMode === 'Emergency' && operationType === 'Execute';
+
 /**
  * Builds the first `status.objectives` of a run: the plan's targets and the replication lag (O6.2). Never rejects, so
  * the caller can start the run while the lag is being read.
@@ -33,9 +36,8 @@ export async function readObjectiveTargets(
 ): Promise<ObjectivesStatus | undefined> {
   if (predecessor !== undefined && catchesUp({ predecessor })) return predecessor.status?.objectives;
   const targets = findTimeTarget(spec, snapshot);
-  const move = spec.runMode === 'Emergency' ? findMoveOf(deps, snapshot.plan) : undefined;
-  const ofMove =
-    spec.operationType === 'Execute' ? move && openMoveRpo(move.application, move.to) : undefined;
+  const move = isEmergencyExecute(spec) ? findMoveOf(deps, snapshot.plan) : undefined;
+  const ofMove = move && openMoveRpo(move.application, move.to);
   if (ofMove !== undefined) return { ...targets, rpo: predecessor?.status?.objectives?.rpo ?? ofMove };
   if (targets === undefined) return undefined;
   const earlier = predecessor?.status?.objectives?.rpo;
@@ -71,7 +73,7 @@ export async function describeProposedLoss(
     account,
   }: Pick<StartingRun, 'execution' | 'snapshot' | 'account'>,
 ): Promise<string | undefined> {
-  if (spec.runMode !== 'Emergency' || spec.operationType !== 'Execute') return undefined;
+  if (!isEmergencyExecute(spec)) return undefined;
   const move = findMoveOf(deps, snapshot.plan);
   if (move !== undefined) return describeDataAtRisk(move.application, move.to, deps.kube.now());
   const lag = await readPlanLag(deps, snapshot, { account, executionName: metadata.name });

@@ -122,6 +122,10 @@ export const planStop = (site: Site): Change[] =>
     ['scheduler', 'scaler', 'workload', 'statefulSet'],
   );
 
+/** The names of what a Stop would change. */
+export const listRunning = (site: Site): string[] =>
+  planStop(site).flatMap(({ object, isNeeded }) => (isNeeded ? formatName(object) : []));
+
 /** The opposite of one of Stop's changes. It keeps a higher count. */
 export function planResume({ object, group, task }: Change, replicas: number): Change[] {
   const current = task.selected?.replicas;

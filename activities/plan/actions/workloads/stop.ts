@@ -11,7 +11,7 @@ import type { AttemptResult } from '../../attempt/handler.js';
 import { watchObjectsUntil } from '../../objects/observe.js';
 import { isStatefulSet } from '../objects/losses/stateful-set.js';
 import { hasPodEnded } from '../objects/undo/owned-pods.js';
-import { planStop } from './changes.js';
+import { listRunning, planStop } from './changes.js';
 import type { Change } from './changes.js';
 import { formatNames } from './session.js';
 import type { Session } from './session.js';
@@ -135,9 +135,7 @@ function concludeStop(site: Site, changes: readonly Change[], { notes }: Session
 
 /** A person or a release may have started something since the Stop (S18.12). */
 export async function confirmStopped(session: Session): Promise<AttemptResult> {
-  const running = planStop(await session.read()).flatMap(({ object, isNeeded }) =>
-    isNeeded ? formatName(object) : [],
-  );
+  const running = listRunning(await session.read());
   if (running.length === 0) return { kind: 'succeeded', message: 'nothing runs' };
   const advice =
     session.attempt.action.workloads?.application === undefined

@@ -10,7 +10,7 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { surveySyncers } from '../../gitops/gaps.js';
 import { createSyncerFinder } from '../../gitops/syncers.js';
 import { findOrdinal } from '../objects/losses/stateful-set.js';
-import { planStop } from './changes.js';
+import { listRunning } from './changes.js';
 import { findMissingDependencies } from './dependencies.js';
 import { describeUnusableSwitch, readMovedFields } from './moved-fields.js';
 import { discoverCustomTypes, listInNamespaces, readSite, type SiteReader } from './read-site.js';
@@ -73,9 +73,7 @@ export async function surveySite(
   ];
   return {
     contents: describeContents(site, kept, entries.objects.filter(isEntryPoint)),
-    running: planStop(site)
-      .flatMap(({ object, isNeeded }) => (isNeeded ? formatName(object) : []))
-      .sort(),
+    running: listRunning(site).sort(),
     pods: site.pods.flatMap(({ pod, role }) => (role === 'unaccounted' ? [] : formatName(pod))).sort(),
     gaps: sortBy(gaps, ({ reason, subject }) => `${reason} ${subject}`),
     syncers: gitOps.syncers,

@@ -128,8 +128,9 @@ async function run(attempt: Attempt): Promise<AttemptResult> {
 }
 
 async function perform(session: Session): Promise<AttemptResult> {
-  if (session.attempt.action.workloads?.operation === 'ConfirmStopped') return confirmStopped(session);
-  if (hasNoRecord(session.attempt)) {
+  const { operation } = session.attempt.action.workloads ?? {};
+  if (operation === 'ConfirmStopped') return confirmStopped(session);
+  if (operation === 'SuspendGitOps') {
     const failures = maySuspend(session) ? await suspendBeforeMove(await session.read(), session) : [];
     return { kind: 'succeeded', message: [...session.notes, ...failures].join('; ') || 'nothing to suspend' };
   }

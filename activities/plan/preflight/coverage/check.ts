@@ -22,7 +22,7 @@ import type { KubeClient, ListOptions } from '../../../../kube/client.js';
 import { isForbidden, KubeError } from '../../../../kube/error.js';
 import { listPages } from '../../../../kube/pages.js';
 import { withBoundedSignal } from '../../../core/bounded-signal.js';
-import { createTargetConnector } from '../../attempt/target.js';
+import { createTargetConnector, openAllowedTarget } from '../../attempt/target.js';
 import type { ActionPreflight } from '../checked-step.js';
 import type { PreflightOptions } from '../preflight.js';
 import { compareWorkloads } from './compare.js';
@@ -131,14 +131,12 @@ async function compareClusters(
 }
 
 async function connect(target: Protects['from'], context: Context): Promise<Cluster> {
-  const { kube, snapshot, signal, scope, policy, egress } = context;
+  const { kube, snapshot, scope, egress } = context;
   const name = nameCluster(target, scope);
   if (target === undefined) return { name, kube };
-  const reader = { kube, namespace: snapshot.plan.namespace, signal };
-  const opened = await createTargetConnector(egress).open(target, scope, reader, context);
-  if ('kind' in opened) throw new NotComparable(opened.message);
-  const refused = policy.refuseCluster(opened.server.hostname, Number(opened.server.port) || 443);
-  if (refused !== undefined) throw new NotComparable(refused);
+  const access = { ...context, namespace: snapshot.plan.namespace };
+  const opened = await openAllowedTarget(target, access, createTargetConnector(egress));
+  if ('reason' in opened) throw new NotComparable(opened.message);
   return { name, kube: opened.kube };
 }
 
