@@ -8,7 +8,7 @@ import {
 import type { GetOptions, WriteOptions, DeleteOptions, ListOptions } from './call-options.js';
 import type { ChannelOptions, Channels } from './pods/channels.js';
 import { createDiscovery } from './discovery.js';
-import type { Discovery, ResolveOptions, ResourceType } from './discovery.js';
+import type { DiscoveredGroups, Discovery, ResolveOptions, ResourceType } from './discovery.js';
 import { isNotFound, KubeError } from './error.js';
 import type { KubeMeta, KubeObject, ObjectKey } from './object.js';
 import { createServerClock } from './server-clock.js';
@@ -105,9 +105,13 @@ export interface KubeClient {
   behind(path: string, options: { name: string; as: Impersonation }): KubeClient;
 }
 
-export function createEndpointClient(endpoint: Endpoint, options?: TransportOptions): KubeClient {
+export function createEndpointClient(
+  endpoint: Endpoint,
+  options?: TransportOptions,
+  groups?: DiscoveredGroups,
+): KubeClient {
   const transport = createTransport(endpoint, options);
-  return buildClient(transport, createDiscovery(transport), {});
+  return buildClient(transport, createDiscovery(transport, groups), {});
 }
 
 /** Creates a transport for an API that is proxied under a path of another transport. */
@@ -218,6 +222,8 @@ interface Requester {
   transport: Transport;
   pathOf: (location: ResourceLocation, signal?: AbortSignal, subresource?: string) => Promise<string>;
   json: <T>(raw: RawRequest) => Promise<T>;
+  /** For `catch`: the discovery cache may be stale, so this throws KindNotFound if the kind no longer exists. */
+  explainFailure: (location: ResourceLocation, signal?: AbortSignal) => (error: unknown) => Promise<never>;
   /** Sends a request to the API path of a kind. */
   at: <T>(location: ResourceLocation, request: Omit<RawRequest, 'path'>, subresource?: string) => Promise<T>;
 }
@@ -245,10 +251,19 @@ function createRequester(
     return `${root}${scope}/${type.plural}${name}${subresource === undefined ? '' : `/${subresource}`}`;
   }
 
+  const explainFailure: Requester['explainFailure'] =
+    ({ apiVersion, kind }, signal) =>
+    async (error) => {
+      if (error instanceof KubeError && error.reason === 'UnknownPath')
+        await discovery.resolve(apiVersion, kind, { refresh: true, signal });
+      throw error;
+    };
+
   return {
     identity,
     transport,
     pathOf,
+    explainFailure,
     json,
     async at<T>(
       location: ResourceLocation,
@@ -256,18 +271,7 @@ function createRequester(
       subresource?: string,
     ): Promise<T> {
       const path = await pathOf(location, request.signal, subresource);
-      try {
-        return await json<T>({ ...request, path });
-      } catch (error) {
-        // The discovery cache may be stale. If the kind no longer exists, this throws KindNotFound.
-        if (error instanceof KubeError && error.reason === 'UnknownPath') {
-          await discovery.resolve(location.apiVersion, location.kind, {
-            refresh: true,
-            signal: request.signal,
-          });
-        }
-        throw error;
-      }
+      return json<T>({ ...request, path }).catch(explainFailure(location, request.signal));
     },
   };
 }
@@ -276,6 +280,7 @@ function createReadMethods({
   identity,
   transport,
   pathOf,
+  explainFailure,
   json,
   at,
 }: Requester): Pick<KubeClient, 'get' | 'list' | 'watch' | 'raw' | 'text'> {
@@ -289,16 +294,16 @@ function createReadMethods({
       }
     },
     async list<T>(type: { apiVersion: string; kind: string }, options?: ListOptions) {
-      const { value: page, bytes } = await transport.sized<
-        Omit<KubeList<T>, 'items'> & { items: T[] | null }
-      >({
-        method: 'GET',
-        path: await pathOf(collectionOf(type, options), options?.signal),
-        query: buildListQuery(options),
-        headers: { ...identity, ...(options?.metadataOnly === true && { accept: METADATA_LIST }) },
-        ...(options?.maxBytes !== undefined && { maxBytes: options.maxBytes }),
-        ...pickCallOptions(options),
-      });
+      const { value: page, bytes } = await transport
+        .sized<Omit<KubeList<T>, 'items'> & { items: T[] | null }>({
+          method: 'GET',
+          path: await pathOf(collectionOf(type, options), options?.signal),
+          query: buildListQuery(options),
+          headers: { ...identity, ...(options?.metadataOnly === true && { accept: METADATA_LIST }) },
+          ...(options?.maxBytes !== undefined && { maxBytes: options.maxBytes }),
+          ...pickCallOptions(options),
+        })
+        .catch(explainFailure(type, options?.signal));
       // An empty metadata list has null items.
       return { ...page, items: page.items ?? [], bytes };
     },

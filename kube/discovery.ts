@@ -32,21 +32,26 @@ interface ApiResourceList {
 }
 
 interface Group {
+  /** When it was requested, in Unix milliseconds. */
   at: number;
-  types: Promise<Map<string, ResourceType>>;
-  isLoaded?: true;
+  types: Map<string, ResourceType>;
 }
+
+/** By API version. The clients of one cluster can share it, whatever their identity. */
+export type DiscoveredGroups = Map<string, Group>;
 
 /** How long a missing kind is cached. Its CRD may be installed later. */
 const NEGATIVE_TTL_MS = 5_000;
 
 /** Creates a caching discovery client. */
-export function createDiscovery(transport: Transport): Discovery {
-  const groups = new Map<string, Group>();
+export function createDiscovery(transport: Transport, groups: DiscoveredGroups = new Map()): Discovery {
+  /** Not shared, because one client's bad credentials must not fail another's request. */
+  const loading = new Map<string, Promise<Group>>();
 
-  function load(apiVersion: string): Group {
+  async function load(apiVersion: string): Promise<Group> {
+    const at = Date.now();
     const path = apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
-    const types = transport.json<ApiResourceList>({ method: 'GET', path }).then(
+    const types = await transport.json<ApiResourceList>({ method: 'GET', path }).then(
       (list) =>
         new Map(
           list.resources
@@ -70,30 +75,25 @@ export function createDiscovery(transport: Transport): Discovery {
         throw error;
       },
     );
-    const group = { at: Date.now(), types };
-    groups.set(apiVersion, group);
-    return group;
+    if (at >= (groups.get(apiVersion)?.at ?? 0)) groups.set(apiVersion, { at, types });
+    return { at, types };
   }
 
   /** A request that a caller has given up may hang on a dead connection, so the next caller sends its own. */
-  async function read(apiVersion: string, group: Group, signal?: AbortSignal): Group['types'] {
-    try {
-      const types = await abortable(group.types, group.isLoaded ? undefined : signal);
-      group.isLoaded = true;
-      return types;
-    } catch (error) {
-      if (groups.get(apiVersion) === group) groups.delete(apiVersion);
-      throw error;
-    }
+  function read(apiVersion: string, { refresh, signal }: ResolveOptions): Promise<Group> {
+    const group = (refresh ? undefined : loading.get(apiVersion)) ?? load(apiVersion);
+    loading.set(apiVersion, group);
+    return abortable(group, signal).finally(
+      () => loading.get(apiVersion) === group && loading.delete(apiVersion),
+    );
   }
 
   return {
-    async resolve(apiVersion, kind, options) {
-      const known = options?.refresh === true ? undefined : groups.get(apiVersion);
-      let type = (await read(apiVersion, known ?? load(apiVersion), options?.signal)).get(kind);
-      if (type === undefined && known !== undefined && Date.now() - known.at > NEGATIVE_TTL_MS) {
-        type = (await read(apiVersion, load(apiVersion), options?.signal)).get(kind);
-      }
+    async resolve(apiVersion, kind, options = {}) {
+      const known = options.refresh ? undefined : groups.get(apiVersion);
+      const isUsable =
+        known !== undefined && (known.types.has(kind) || Date.now() - known.at <= NEGATIVE_TTL_MS);
+      const type = (isUsable ? known : await read(apiVersion, options)).types.get(kind);
       if (type === undefined) {
         throw new KubeError(
           `the cluster does not serve kind ${kind} in ${apiVersion}; install its CustomResourceDefinition or correct apiVersion and kind`,

@@ -27,11 +27,12 @@ async function setUp(user?: object) {
     hosts: ['127.0.0.1'],
     validity,
   });
-  const revoked = new Set();
+  const [revoked, ports] = [new Set(), new Set()];
   const url = await listen(
-    createServer(pair, ({ headers: { authorization } }, response) =>
-      response.writeHead(revoked.has(authorization) ? 401 : 200).end(JSON.stringify(authorization)),
-    ),
+    createServer(pair, ({ headers: { authorization }, socket }, response) => {
+      ports.add(socket.remotePort);
+      response.writeHead(revoked.has(authorization) ? 401 : 200).end(JSON.stringify(authorization));
+    }),
   );
   const kubeconfig = JSON.stringify({
     'current-context': 'c',
@@ -50,11 +51,19 @@ async function setUp(user?: object) {
   const oauth2 = { tokenUrl: cloud.url, clientAssertion: { clientId: 'app' } };
   const open = (auth: object = { oauth2 }, access = cloud.accessOf('dr')) =>
     targets.open({ kubeconfigSecretRef, auth }, scope, reader, access) as Promise<TargetConnection>;
-  return { cloud, revoked, oauth2, open, reader };
+  return { cloud, revoked, ports, oauth2, open, reader };
 }
 
 const readBearer = ({ kube }: TargetConnection, signal?: AbortSignal) =>
   kube.raw<string>({ method: 'GET', path: '/', signal });
+
+it('sends the tokens of different accounts over one connection [S3.82]', async () => {
+  const { cloud, ports, oauth2, open } = await setUp();
+  const tokens = new Set();
+  for (const account of ['one', 'two', 'three'])
+    tokens.add(await readBearer(await open({ oauth2 }, cloud.accessOf(account))));
+  expect([tokens.size, ports.size]).toEqual([3, 1]);
+});
 
 describe('target.auth [S13.6]', () => {
   it('signs an EKS token as botocore 1.43 does', async () => {

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
-import { Agent } from 'undici';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
@@ -15,6 +14,7 @@ import type { WatchEvent } from '../../../kube/watch.js';
 import { causesOf } from '../../core/causes.js';
 import { EgressRefused } from '../../core/egress.js';
 import type { EgressPolicy } from '../../core/egress.js';
+import { findClusterLink } from './cluster-link.js';
 import { findClusterProbe, type ClusterProbe } from './cluster-probe.js';
 import type { Peer } from './contact.js';
 import { refuseAction } from './failure.js';
@@ -60,21 +60,12 @@ export interface TargetConnector {
   ): Promise<TargetConnection | Failed>;
 }
 
-interface Opened {
-  target: TargetConnection;
-  /** Closes the connections once their requests have ended. */
-  close: () => void;
-}
-
-/** Size of the LRU cache of cluster connections. */
-const MAX_CLUSTERS = 64;
+/** Each application has a Secret for each of its two sites. */
+const MAX_TARGETS = 4096;
 
 /** @param traceRequest records requests to target clusters in their action's trace; by default they are not traced */
 export function createTargetConnector(egress: EgressPolicy, traceRequest?: TraceRequest): TargetConnector {
-  const known = new LRUCache<string, Opened>({
-    max: MAX_CLUSTERS,
-    dispose: ({ close }) => close(),
-  });
+  const known = new LRUCache<string, TargetConnection>({ max: MAX_TARGETS });
   return {
     async open({ kubeconfigSecretRef, auth }, scope, reader, access) {
       const login =
@@ -89,7 +80,7 @@ export function createTargetConnector(egress: EgressPolicy, traceRequest?: Trace
         .update(JSON.stringify([reader.namespace, name, key, read.version, login?.key]))
         .digest('hex');
       const opened = known.get(id);
-      if (opened !== undefined) return opened.target;
+      if (opened !== undefined) return opened;
 
       const config = readTargetKubeconfig(read.text, { auth });
       if (!config.ok) {
@@ -103,7 +94,7 @@ export function createTargetConnector(egress: EgressPolicy, traceRequest?: Trace
       if (refused !== undefined) return refuseAction('EgressRefused', refusalText(cluster, where, refused));
       const connection = connect(cluster, { where, secret: name, login }, { egress, traceRequest });
       known.set(id, connection);
-      return connection.target;
+      return connection;
     },
   };
 }
@@ -126,22 +117,15 @@ function connect(
   cluster: TargetCluster,
   { where, secret, login }: { where: string; secret: string; login: TargetLogin | undefined },
   { egress, traceRequest }: { egress: EgressPolicy; traceRequest: TraceRequest | undefined },
-): Opened {
-  // The address is checked on every connection, because a name may resolve differently later.
-  const connector = egress.connector({ insecure: false, onConnect: () => undefined, tls: cluster.tls });
-  // The number of connections has no limit, which watches would use up. The worker's slots bound it.
-  let agent: Agent | undefined;
-  const close = (): void => {
-    agent?.close().catch(() => undefined);
-    agent = undefined;
-  };
+): TargetConnection {
+  const { getDispatcher, disconnect, groups } = findClusterLink(cluster, egress);
   const endpoint: Endpoint = {
     server: cluster.server.href.replace(/\/+$/, ''),
     name: `cluster "${cluster.name}" from ${where}`,
     async authenticate(renew, signal) {
       const token = login === undefined ? cluster.token : await login.getToken(renew, signal);
       const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` };
-      return { headers, dispatcher: (agent ??= new Agent({ connect: connector })) };
+      return { headers, dispatcher: getDispatcher() };
     },
     explain(error) {
       const refused = causesOf(error).find((link) => link instanceof EgressRefused);
@@ -153,11 +137,11 @@ function connect(
     },
   };
   // If one connection has gone silent, the idle ones probably have too.
-  const kube = withShortWatches(createEndpointClient(endpoint, traceRequest && { traceRequest }), close);
+  const kube = withShortWatches(createEndpointClient(endpoint, { traceRequest }, groups), disconnect);
   const { server } = cluster;
   const peer: Peer = { kind: 'Cluster', name: server.host, secret };
   const identity = `${KUBECONFIG_USER} in ${where}${login === undefined ? '' : ` (${login.identity})`}`;
-  return { close, target: { kube, server, peer, identity, probe: findClusterProbe(cluster, egress) } };
+  return { kube, server, peer, identity, probe: findClusterProbe(cluster, egress) };
 }
 
 const SHORT_WATCH = { timeoutSeconds: 4, timeoutMs: 6_000 };
