@@ -46,6 +46,33 @@ const starting = (times: number, startupError: { status: number; body: string })
   };
 };
 
+describe('a throttled request [S3.6]', () => {
+  const throttling = (times: number, headers: object): RequestListener => {
+    let left = times;
+    return (_, response) => response.writeHead(left-- > 0 ? 429 : 200, { ...headers }).end('{}');
+  };
+
+  it('is sent again when the server asks for that', async () => {
+    const transport = await serve(throttling(3, { 'retry-after': '0' }));
+    expect(await transport.json({ ...get, method: 'PATCH', body: {} })).toEqual({});
+  });
+
+  it.each([
+    ['without Retry-After', {}, {}],
+    ['if the delay would outlast its timeout', { 'retry-after': '2' }, { timeoutMs: 1000 }],
+    ['if it must be sent once', { 'retry-after': '0' }, { once: true }],
+  ])('fails %s', async (_, headers, options) => {
+    const transport = await serve(throttling(1, headers));
+    await expect(transport.json({ ...get, ...options })).rejects.toMatchObject({ code: 429 });
+  });
+
+  it("ends with its signal's reason", async () => {
+    const transport = await serve(throttling(1, { 'retry-after': '10' }));
+    const request = transport.json({ ...get, signal: AbortSignal.timeout(500) });
+    await expect(request).rejects.toMatchObject({ name: 'TimeoutError' });
+  });
+});
+
 it('reuses its connection after a DELETE with a body', async () => {
   const ports = new Set<number | undefined>();
   const transport = await serve(({ socket }, response) => {

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Dispatcher } from 'undici';
 import { request } from 'undici';
 import { untraced } from '../api/core/trace-context.js';
@@ -29,7 +30,7 @@ export interface RawRequest {
   maxBytes?: number;
   /** The clock of the responding server, if the request is proxied to another server. */
   clock?: ServerClock;
-  /** Never sends the request again, not even after a 401 or a 403 that may be temporary. */
+  /** Never sends the request again, not even after a 401, a 429, or a 403 that may be temporary. */
   once?: true;
   /** Called with each warning of the API server or of admission. */
   onWarning?: (text: string) => void;
@@ -51,6 +52,8 @@ export interface Transport {
   now(): number;
 }
 
+const DEFAULT_TIMEOUT_MS = 30_000;
+const MIN_THROTTLE_MS = 100;
 const READINESS_TIMEOUT_MS = 5000;
 /** An upper bound on the time between a server starting to listen and loading its RBAC roles. */
 const STARTUP_WINDOW_MS = 60_000;
@@ -242,7 +245,7 @@ function sendHttpRequest(
   { headers, dispatcher }: Credentials,
   traceHeaders: Readonly<Record<string, string>>,
 ): Promise<Dispatcher.ResponseData> {
-  const timeout = raw.timeoutMs ?? 30_000;
+  const timeout = raw.timeoutMs ?? DEFAULT_TIMEOUT_MS;
   return request(endpoint.server + raw.path, {
     method: raw.method,
     ...(raw.query !== undefined && {
@@ -267,6 +270,28 @@ function sendHttpRequest(
 }
 
 /**
+ * A server that throttles a request has not executed it. Without this, one 429 among the dozens of requests of an attempt
+ * would fail it, and each retry would add them all to the load again.
+ */
+async function sendWhenAdmitted(
+  connection: Connection,
+  raw: RawRequest,
+  renew: boolean,
+): Promise<Dispatcher.ResponseData> {
+  const until = Date.now() + (raw.timeoutMs || DEFAULT_TIMEOUT_MS);
+  for (let isFirst = true; ; isFirst = false) {
+    const response = await sendOnce(connection, raw, renew && isFirst);
+    if (response.statusCode !== 429 || raw.once) return response;
+    // The jitter spreads the requests that were refused together.
+    const delayMs =
+      Math.max(MIN_THROTTLE_MS, Number(response.headers['retry-after']) * 1000) * (1 + Math.random() / 2);
+    if (Number.isNaN(delayMs) || Date.now() + delayMs > until) return response;
+    await response.body.dump();
+    await abortable(sleep(delayMs, undefined, { signal: raw.signal }), raw.signal);
+  }
+}
+
+/**
  * An API server starts listening before it has loaded its RBAC roles and CRDs. For a few seconds it denies permitted
  * requests and returns 404 for installed resources. A 403 or an unknown path is therefore trusted only if the server is
  * ready.
@@ -276,7 +301,7 @@ async function send(
   raw: RawRequest,
   state: { renewed?: true; confirmed?: true } = {},
 ): Promise<Dispatcher.ResponseData> {
-  const response = await sendOnce(connection, raw, state.renewed === true);
+  const response = await sendWhenAdmitted(connection, raw, state.renewed === true);
   if (raw.once && response.statusCode >= 300) throw await toError(connection, response, raw);
   if (response.statusCode === 401 && state.renewed === undefined) {
     await response.body.dump();

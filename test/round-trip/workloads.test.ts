@@ -465,6 +465,60 @@ describe.concurrent('a run', () => {
   );
 });
 
+describe('a site that throttles its clients', () => {
+  it('slows a Start down, and does not fail it [S3.6]', { timeout: 360_000 }, async (test) => {
+    const site = await openSite(test, (ns) =>
+      numbered(30).map((name) => workload('Deployment', ns, name, 0)),
+    );
+    const { namespace: name } = site;
+    const [metadata, apiVersion] = [{ name }, 'flowcontrol.apiserver.k8s.io/v1'];
+    const limited = {
+      nominalConcurrencyShares: 1,
+      borrowingLimitPercent: 0,
+      limitResponse: { type: 'Reject' },
+    };
+    const everything = { verbs: ['*'], apiGroups: ['*'], resources: ['*'], namespaces: ['*'] };
+    await createAll([
+      { apiVersion, kind: 'PriorityLevelConfiguration', metadata, spec: { type: 'Limited', limited } },
+      {
+        apiVersion,
+        kind: 'FlowSchema',
+        metadata,
+        spec: {
+          priorityLevelConfiguration: { name },
+          rules: [{ subjects: [{ kind: 'User', user: { name } }], resourceRules: [everything] }],
+        },
+      },
+      {
+        apiVersion: 'rbac.authorization.k8s.io/v1',
+        kind: 'ClusterRoleBinding',
+        metadata,
+        roleRef: { kind: 'ClusterRole', name: 'cluster-admin' },
+        subjects: [{ kind: 'User', name }],
+      },
+    ]);
+    const kube = second.kube.as({ user: name });
+    await poll(
+      () => second.kube.get({ apiVersion, kind: 'FlowSchema', name }),
+      (schema) => schema.status?.conditions !== undefined,
+    );
+    test
+      .expect(await captureAndRun(site.drive('Start', { kube, timeoutMs: 300_000 })))
+      .toMatchObject({ kind: 'succeeded' });
+    test.expect(await site.readState()).toEqual(Object.fromEntries(numbered(30).map((one) => [one, 1])));
+    const metrics = await second.kube.text({ method: 'GET', path: '/metrics' }, 2 ** 24);
+    test
+      .expect(
+        metrics
+          .split('\n')
+          .filter((line) =>
+            line.startsWith(`apiserver_flowcontrol_rejected_requests_total{flow_schema="${name}"`),
+          ),
+      )
+      .not.toEqual([]);
+  });
+});
+
 describe('an Emergency run on a site that answers slowly', () => {
   it('stops 200 workloads before it starts one [S18.4] [S3.69]', { timeout: 360_000 }, async (test) => {
     const { stack, namespace } = await deploy(test, numbered(200), 150);
