@@ -9,7 +9,7 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
 import { writeNewFiles } from '../../core/write-new-files.js';
 import { parseManifests } from '../manifests/parse.js';
-import { readManifestSources, readSource, type SourceText } from '../manifests/sources.js';
+import { readManifestSources, type SourceText } from '../manifests/sources.js';
 
 /** One YAML document. A List has several objects. */
 interface Part {
@@ -45,7 +45,7 @@ export async function readDirectory(path: string): Promise<Directory> {
   const files: ManifestFile[] = [];
   for (const name of names.filter((one) => /^[^.].*\.(ya?ml|json)$/.test(one))) {
     if ((await stat(join(path, name)).catch(() => undefined))?.isFile() !== true) continue;
-    const { texts } = await readManifestSources([join(path, name)], () => readSource(process.stdin));
+    const { texts } = await readManifestSources([join(path, name)]);
     for (const source of texts) {
       const [fault] = parseManifests(source).faults;
       if (fault === undefined) files.push({ name, original: source.text, parts: splitDocuments(source) });

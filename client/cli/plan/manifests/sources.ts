@@ -35,7 +35,7 @@ const SUFFIXES = ['.yaml', '.yml', '.json'];
  */
 export async function readManifestSources(
   paths: readonly string[],
-  stdin: () => Promise<Uint8Array>,
+  stdin = (): Promise<Uint8Array> => readSource(process.stdin),
 ): Promise<{ texts: SourceText[]; faults: SourceFault[] }> {
   const texts: SourceText[] = [];
   const faults: SourceFault[] = [];

@@ -11,7 +11,7 @@ import { rewriteFiles, writeConverted } from '../import/write.js';
 import { loadExternalObjects } from '../manifests/load-external-objects.js';
 import { isDrObject, selectDroverObjects } from '../manifests/objects.js';
 import { parseManifests } from '../manifests/parse.js';
-import { readManifestSources, readSource, type SourceText } from '../manifests/sources.js';
+import { readManifestSources, type SourceText } from '../manifests/sources.js';
 import { NO_EXTERNAL_OBJECTS, type ExternalObjects } from '../manifests/external-objects.js';
 import { asList, printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
@@ -44,7 +44,7 @@ export async function runImportCommand(
     cluster !== undefined
       ? await readCluster(cluster, options.allNamespaces === true)
       : {
-          ...(await readManifestSources(paths, () => readSource(process.stdin))),
+          ...(await readManifestSources(paths)),
           namespace: context.options.namespace ?? 'default',
         };
   const files = texts.map(parseManifests);

@@ -14,7 +14,7 @@ import { describeAccount, listAccountObjects } from '../join/account.js';
 import { applyJoin } from '../join/apply.js';
 import { assertOneCluster, planJoin, type Join } from '../join/changes.js';
 import { buildJoinPrompt, describeNamespaces } from '../join/prompt.js';
-import { readManifestSources, readSource } from '../manifests/sources.js';
+import { readManifestSources } from '../manifests/sources.js';
 import { parseParams } from '../params.js';
 import { readPlanFiles } from '../rbac/plan-files.js';
 import { formatManifests } from '../rbac/roles.js';
@@ -41,7 +41,7 @@ export async function runJoinCommand(
 ): Promise<number> {
   assertServer(options.server);
   const own = await context.openCluster();
-  const sources = await readManifestSources(options.file, () => readSource(process.stdin));
+  const sources = await readManifestSources(options.file);
   const { length: count } = sources.texts;
   announceIfMany(context.terminal, count, `deriving the permissions from ${count} files`);
   const files = readPlanFiles(sources, own.namespace);

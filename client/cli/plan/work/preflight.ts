@@ -9,7 +9,7 @@ import { EXIT } from '../../core/exit-codes.js';
 import { listDefinitions } from '../manifests/applications.js';
 import { selectDroverObjects } from '../manifests/objects.js';
 import { parseManifests } from '../manifests/parse.js';
-import { readManifestSources, readSource } from '../manifests/sources.js';
+import { readManifestSources } from '../manifests/sources.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { parseParams } from '../params.js';
@@ -108,7 +108,7 @@ async function readPlanFiles(
   namespace: string,
 ): Promise<{ plans: DRPlan[]; workflows: DRWorkflow[] }> {
   if (paths.length === 0) return { plans: [], workflows: [] };
-  const { texts, faults } = await readManifestSources(paths, () => readSource(process.stdin));
+  const { texts, faults } = await readManifestSources(paths);
   const parsed = texts.map(parseManifests);
   const [fault] = [...faults, ...parsed.flatMap((file) => file.faults)];
   if (fault !== undefined) {

@@ -3,7 +3,7 @@ import type { Parameter } from '../../../../api/plan/types.js';
 import { usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { readManifestSources, readSource } from '../manifests/sources.js';
+import { readManifestSources } from '../manifests/sources.js';
 import { parseParams } from '../params.js';
 import { defaultSystemNamespace, generateRbac } from '../rbac/generate.js';
 import { type PlanFiles, readPlanFiles } from '../rbac/plan-files.js';
@@ -28,7 +28,7 @@ export async function runRbacCommand(
 ): Promise<number> {
   assertValidOptions(options);
   const params = parseParams(options.param ?? []);
-  const sources = await readManifestSources(paths, () => readSource(process.stdin));
+  const sources = await readManifestSources(paths);
   const files = readPlanFiles(sources, context.options.namespace ?? 'default');
   const rbac = generateRbac(files, {
     ...options,

@@ -10,7 +10,7 @@ import { selectDroverObjects } from '../manifests/objects.js';
 import { findOverrideSourcesInFiles } from '../manifests/override-sources.js';
 import { findInvisibleCauses, type ManifestObject, parseManifests } from '../manifests/parse.js';
 import { compareByFileLocation, type FileLocation } from '../manifests/file-location.js';
-import { readManifestSources, readSource } from '../manifests/sources.js';
+import { readManifestSources } from '../manifests/sources.js';
 import { NO_EXTERNAL_OBJECTS } from '../manifests/external-objects.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
@@ -46,7 +46,7 @@ export async function runValidateCommand(
       'drover validate plans/   files, directories, or - for standard input',
     );
   }
-  const { texts, faults } = await readManifestSources(named, () => readSource(process.stdin));
+  const { texts, faults } = await readManifestSources(named);
   if (terminal.interactive) announceIfMany(terminal, texts.length, `checking ${texts.length} files`);
   const parsed = texts.map(parseManifests);
   const cluster = options.cluster === true ? await context.openCluster() : undefined;
