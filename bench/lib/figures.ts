@@ -28,6 +28,17 @@ export interface Figure {
   detail?: true;
 }
 
+/** A figure of which less is better. */
+export const costFigure = (name: string, value: number, unit: Unit): Figure => ({
+  name,
+  value,
+  unit,
+  better: 'lower',
+});
+
+export const findFigureValue = (figures: readonly Figure[], name: string): number =>
+  figures.find((one) => one.name === name)?.value ?? Number.NaN;
+
 /** Median, 90th and 99th percentile of times in milliseconds. */
 export function latencyFigures(prefix: string, values: readonly number[]): Figure[] {
   return [

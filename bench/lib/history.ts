@@ -3,6 +3,7 @@ import type { Client } from '@temporalio/client';
 import { stageWorkflowId } from '../../workflows/plan/contract.js';
 import type { Bench } from './bench.js';
 import type { Figure } from './figures.js';
+import { forEachConcurrently } from './load.js';
 import { median } from './statistics.js';
 
 /** The size of one run's histories in Temporal. */
@@ -19,17 +20,33 @@ const NOT_FOUND = 5;
 /** The number of runs to sample. All runs of one shape have the same history. */
 const SAMPLE = 3;
 
+function listWorkflowIds(object: object): string[] {
+  const { status } = object as { status?: { temporal?: { workflowId?: string }; stageStatuses?: unknown[] } };
+  const id = status?.temporal?.workflowId;
+  return id === undefined
+    ? []
+    : [id, ...(status?.stageStatuses ?? []).map((_, index) => stageWorkflowId(id, index))];
+}
+
+/** Counts the workflow tasks that timed out in these runs and their stages, none of which may be skipped. */
+export async function countTaskTimeouts(bench: Bench, objects: readonly object[]): Promise<number> {
+  let count = 0;
+  await forEachConcurrently(objects.flatMap(listWorkflowIds), async (id) => {
+    const history = await bench.system.temporal?.client.workflow.getHandle(id).fetchHistory();
+    count +=
+      history?.events?.filter((event) => event.workflowTaskTimedOutEventAttributes).length ?? Number.NaN;
+  });
+  return count;
+}
+
 /**
  * Reads the history sizes of a run and its stages from Temporal. Returns undefined if the workflow ID or Temporal is
  * not available.
  */
 export async function readRunHistory(bench: Bench, object: object): Promise<RunHistory | undefined> {
-  const status = (object as { status?: { temporal?: { workflowId?: string }; stageStatuses?: unknown[] } })
-    .status;
-  const id = status?.temporal?.workflowId;
+  const ids = listWorkflowIds(object);
   const client = bench.system.temporal?.client;
-  if (id === undefined || client === undefined) return undefined;
-  const ids = [id, ...(status?.stageStatuses ?? []).map((_, index) => stageWorkflowId(id, index))];
+  if (ids.length === 0 || client === undefined) return undefined;
   const history: RunHistory = { workflows: 0, events: 0, bytes: 0, largest: 0 };
   for (const workflowId of ids) {
     const found = await readHistorySize(client, workflowId);

@@ -63,3 +63,14 @@ export async function withProgressStep<T>(
     step.end();
   }
 }
+
+/** @returns the seconds that the step took */
+export async function timeProgressStep(
+  progress: BenchProgress,
+  text: string,
+  work: () => Promise<unknown>,
+): Promise<number> {
+  const began = performance.now();
+  await withProgressStep(progress, text, work);
+  return (performance.now() - began) / 1000;
+}

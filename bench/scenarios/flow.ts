@@ -19,7 +19,7 @@ import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js
 import { cacheOperator, startOperatorTestEnvironment } from '../../scripts/task-flow/test-environment.js';
 import type { OperatorTestEnvironment } from '../../scripts/task-flow/test-environment.js';
 import type { Bench, Scenario } from '../lib/bench.js';
-import type { Figure, Unit } from '../lib/figures.js';
+import { costFigure, type Figure } from '../lib/figures.js';
 import { readProcessUsage } from '../lib/processes.js';
 import { withProgressStep } from '../lib/progress.js';
 import { median, sum } from '../lib/statistics.js';
@@ -62,8 +62,6 @@ export const flowHourScenario: Scenario = {
       withTestEnvironment(cache, cacheOperator(), (space) => measureHour(space, bench)),
     ),
 };
-
-const figure = (name: string, value: number, unit: Unit): Figure => ({ name, value, unit, better: 'lower' });
 
 async function withTestEnvironment(
   operator: Operator,
@@ -120,18 +118,18 @@ async function measureOceanBase(space: OperatorTestNamespace): Promise<Figure[]>
   const firstTask = Date.now() - requestedAt;
   await space.ready(OBParameter, 'db-1-datafile-next');
   return [
-    figure('bootstrap of 3 zones', checks.wall + rest.wall, 's'),
-    figure('bootstrap, the check Jobs', checks.wall, 's'),
-    figure('bootstrap, operator', checks.operator + rest.operator, 'CPU s'),
-    figure('bootstrap, Temporal', checks.temporal + rest.temporal, 'CPU s'),
-    figure('wake to the first effect', firstTask, 'ms'),
-    figure('change of a parameter', Date.now() - requestedAt, 'ms'),
-    figure(
+    costFigure('bootstrap of 3 zones', checks.wall + rest.wall, 's'),
+    costFigure('bootstrap, the check Jobs', checks.wall, 's'),
+    costFigure('bootstrap, operator', checks.operator + rest.operator, 'CPU s'),
+    costFigure('bootstrap, Temporal', checks.temporal + rest.temporal, 'CPU s'),
+    costFigure('wake to the first effect', firstTask, 'ms'),
+    costFigure('change of a parameter', Date.now() - requestedAt, 'ms'),
+    costFigure(
       'statements of an idle cluster with two tenants, per minute',
       await countIdleStatements(space),
       'requests',
     ),
-    figure('a bootstrap beside a database that hangs', await slowdownByDeadPeer(space), 'times'),
+    costFigure('a bootstrap beside a database that hangs', await slowdownByDeadPeer(space), 'times'),
   ];
 }
 
@@ -186,13 +184,17 @@ async function measureCaches(space: OperatorTestNamespace, bench: Bench): Promis
   await environment.restartDead();
   await sleep(SETTLE_MS);
   return [
-    figure('all caches running', created.wall, 's'),
-    figure('a cache, operator', created.operator / names.length, 'CPU s'),
-    figure('a cache, operator and Temporal', (created.operator + created.temporal) / names.length, 'CPU s'),
-    figure('a cache, status writes', written / names.length, 'requests'),
-    figure('at rest, operator', (100 * idle.operator) / idle.wall, 'CPU %'),
-    figure('a restart, status writes', writes - written, 'requests'),
-    figure('rest and restart, new events', sum(await historyLengths(environment)) - events, 'events'),
+    costFigure('all caches running', created.wall, 's'),
+    costFigure('a cache, operator', created.operator / names.length, 'CPU s'),
+    costFigure(
+      'a cache, operator and Temporal',
+      (created.operator + created.temporal) / names.length,
+      'CPU s',
+    ),
+    costFigure('a cache, status writes', written / names.length, 'requests'),
+    costFigure('at rest, operator', (100 * idle.operator) / idle.wall, 'CPU %'),
+    costFigure('a restart, status writes', writes - written, 'requests'),
+    costFigure('rest and restart, new events', sum(await historyLengths(environment)) - events, 'events'),
   ];
 }
 
@@ -220,8 +222,8 @@ async function measureHour(space: OperatorTestNamespace, bench: Bench): Promise<
   }
   const quarter = (n: number): number => median(memory.slice((flows * (n - 1)) / 4, (flows * n) / 4));
   return [
-    figure('longest history', Math.max(...(await historyLengths(space.environment))), 'events'),
-    ...[1, 2, 3, 4].map((n) => figure(`worker, quarter ${n}`, quarter(n), 'MiB')),
-    figure('worker, last quarter to second', quarter(4) / quarter(2), 'times'),
+    costFigure('longest history', Math.max(...(await historyLengths(space.environment))), 'events'),
+    ...[1, 2, 3, 4].map((n) => costFigure(`worker, quarter ${n}`, quarter(n), 'MiB')),
+    costFigure('worker, last quarter to second', quarter(4) / quarter(2), 'times'),
   ];
 }

@@ -5,7 +5,7 @@ import type { ActionStatus, DRPlanExecution, DRPlanExecutionStatus } from '../..
 import { parseKubeconfig } from '../../local/kubeconfig.js';
 import { startRelay, type Relay } from '../../local/network/relay.js';
 import type { Bench, Scenario } from '../lib/bench.js';
-import type { Figure } from '../lib/figures.js';
+import { costFigure, type Figure } from '../lib/figures.js';
 import { withBenchTimeout } from '../lib/load.js';
 import { watchObjects } from '../lib/object-watch.js';
 import { withProgressStep } from '../lib/progress.js';
@@ -100,12 +100,6 @@ export const outageScenario: Scenario = {
 };
 
 async function measureAll(bench: Bench, site: Site): Promise<Figure[]> {
-  const figure = (name: string, value: number, unit: Figure['unit']): Figure => ({
-    name,
-    value,
-    unit,
-    better: 'lower',
-  });
   await measureLatency(bench, 'warm-up');
   const alone = await measureLatency(bench, 'alone');
   const overrun = await withProgressStep(bench.progress, 'emergency steps', () => measureOverrun(site));
@@ -117,12 +111,12 @@ async function measureAll(bench: Bench, site: Site): Promise<Figure[]> {
   );
   const beside = await measureLatency(bench, 'beside');
   return [
-    figure('slowest emergency step beyond its limit', overrun, 's'),
-    figure('start to the target named in status', noticed, 's'),
-    figure('preemption to start', preempted, 's'),
-    figure('1x1 p50 alone', alone, 'ms'),
-    figure('1x1 p50 beside hanging actions', beside, 'ms'),
-    figure('beside against alone', beside / alone, ''),
+    costFigure('slowest emergency step beyond its limit', overrun, 's'),
+    costFigure('start to the target named in status', noticed, 's'),
+    costFigure('preemption to start', preempted, 's'),
+    costFigure('1x1 p50 alone', alone, 'ms'),
+    costFigure('1x1 p50 beside hanging actions', beside, 'ms'),
+    costFigure('beside against alone', beside / alone, ''),
   ];
 }
 

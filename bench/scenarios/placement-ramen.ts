@@ -5,7 +5,7 @@ import type { ManagedCluster } from '../../api/placement/types.js';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
 import type { Bench, Scenario } from '../lib/bench.js';
 import { watchFailovers, type Failovers } from '../lib/failovers.js';
-import type { Figure } from '../lib/figures.js';
+import { costFigure, type Figure } from '../lib/figures.js';
 import { openPlacementHub, type PlacementHub } from '../lib/hub.js';
 import { meterHubCosts, type HubCosts } from '../lib/hub-costs.js';
 import { readProcessUsage } from '../lib/processes.js';
@@ -105,16 +105,9 @@ async function measure(contest: Contest): Promise<Figure[]> {
     )),
   );
   for (const [name, pid] of Object.entries(contest.pids))
-    figures.push(figure(`peak memory, ${name}`, (await readProcessUsage(pid))?.peakMiB ?? NaN, 'MiB'));
+    figures.push(costFigure(`peak memory, ${name}`, (await readProcessUsage(pid))?.peakMiB ?? NaN, 'MiB'));
   return figures;
 }
-
-const figure = (name: string, value: number, unit: Figure['unit']): Figure => ({
-  name,
-  value,
-  unit,
-  better: 'lower',
-});
 
 const ownCpuOf = ({ pids }: Contest, { cpuSeconds }: HubCosts): number =>
   sum(Object.keys(pids).map((name) => cpuSeconds[name] ?? 0));
@@ -125,8 +118,8 @@ async function measureRest(contest: Contest): Promise<Figure[]> {
   await sleep(seconds * 1000);
   const costs = await readCosts();
   return [
-    figure('at rest, writes per minute', (60 * costs.writes) / seconds, 'requests'),
-    figure('at rest, CPU', (100 * ownCpuOf(contest, costs)) / seconds, 'CPU %'),
+    costFigure('at rest, writes per minute', (60 * costs.writes) / seconds, 'requests'),
+    costFigure('at rest, CPU', (100 * ownCpuOf(contest, costs)) / seconds, 'CPU %'),
   ];
 }
 
@@ -138,8 +131,8 @@ async function measureSingles({ failovers, few }: Contest): Promise<Figure[]> {
     completions.push(await failover.completed());
   }
   return [
-    figure('one, decision', median(decisions), 's'),
-    figure('one, completed', median(completions), 's'),
+    costFigure('one, decision', median(decisions), 's'),
+    costFigure('one, completed', median(completions), 's'),
   ];
 }
 
@@ -174,7 +167,7 @@ async function measureAll(contest: Contest, source: 'alive' | 'dead', cluster: s
   const costs = await readCosts();
   const lastUrgent = Math.max(...decisions.slice(0, URGENT));
   const each = (name: string, total: number, unit: Figure['unit']): Figure =>
-    figure(name, total / many.length, unit);
+    costFigure(name, total / many.length, unit);
   const details = [
     ...Object.entries(untilDecided.cpuSeconds).map(([name, used]) =>
       each(`CPU to decide, ${name}`, used, 'CPU s'),
@@ -182,15 +175,15 @@ async function measureAll(contest: Contest, source: 'alive' | 'dead', cluster: s
     ...[...costs.requests].map(([counter, count]) => each(counter, count, 'requests')),
   ];
   return [
-    figure('median decision', median(decisions), 's'),
-    figure('last decision', Math.max(...decisions), 's'),
-    figure('last urgent decision', lastUrgent, 's'),
-    figure(
+    costFigure('median decision', median(decisions), 's'),
+    costFigure('last decision', Math.max(...decisions), 's'),
+    costFigure('last urgent decision', lastUrgent, 's'),
+    costFigure(
       'decided before an urgent one',
       decisions.slice(URGENT).filter((at) => at < lastUrgent).length,
       '',
     ),
-    figure(`last ${source === 'alive' ? 'completed' : 'available'}`, Math.max(...ends), 's'),
+    costFigure(`last ${source === 'alive' ? 'completed' : 'available'}`, Math.max(...ends), 's'),
     // The request for each failover is the load generator's write.
     each('writes each', costs.writes - many.length, 'requests'),
     each("writes each with the agents'", costs.writes + costs.agentWrites - many.length, 'requests'),
@@ -208,6 +201,6 @@ const sideBySide = (drover: Figure[], ramen: Figure[]): Figure[] =>
     return [
       ours && { ...ours, name: `${name}: Drover` },
       theirs && { ...theirs, name: `${name}: Ramen` },
-      isComparable ? figure(`${name}: ratio`, ours.value / theirs.value, 'times') : undefined,
+      isComparable ? costFigure(`${name}: ratio`, ours.value / theirs.value, 'times') : undefined,
     ].filter((one) => one !== undefined);
   });
