@@ -177,6 +177,12 @@ async function measureAll(contest: Contest, source: 'alive' | 'dead', cluster: s
   return [
     costFigure('median decision', median(decisions), 's'),
     costFigure('last decision', Math.max(...decisions), 's'),
+    // A cluster's view agent makes at most five, whichever controller asks.
+    costFigure(
+      'view updates a second',
+      (untilDecided.requests.get('PUT managedclusterviews/status') ?? 0) / Math.max(...decisions),
+      'requests',
+    ),
     costFigure('last urgent decision', lastUrgent, 's'),
     costFigure(
       'decided before an urgent one',
