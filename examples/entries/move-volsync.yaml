@@ -6,6 +6,7 @@
 #   older by the time that VolSync needs to create that.
 # - With rsyncTLS, the age is that of the transfer before the last, because a destination sees only when a transfer ends.
 # - If the old site or the repository is lost during a transfer into the claim itself, the claim has files from two points in time.
+# - After eight failed restores, VolSync no longer shows what the claim has. An Emergency run then starts on it, with an unknown age.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: move-volsync }
@@ -37,6 +38,9 @@ spec:
           object != null && !["restic", "rsyncTLS"].exists(mover, mover in object.spec &&
           "destinationPVC" in object.spec[mover] && object.spec[mover].destinationPVC == params.claim)
         tag: 'object == null ? "" : "drover-" + object.metadata.resourceVersion'
+        hasFailed: &failed >-
+          object != null && has(object.status) && has(object.status.latestMoverStatus) &&
+          has(object.status.latestMoverStatus.result) && object.status.latestMoverStatus.result == "Failed"
         lastSync: >-
           object == null || has(object.spec.paused) && object.spec.paused || !has(object.status) || !has(object.status.lastSyncTime) ? "" :
           !has(object.spec.restic) ? dyn(timestamp(object.status.lastSyncTime) - duration(object.status.lastSyncDuration)) :
@@ -57,6 +61,8 @@ spec:
             params.destination + " restores an old backup; remove restoreAsOf and previous" :
           !has(object.status) || !has(object.status.lastSyncTime) ?
             params.destination + " has not received anything yet" :
+          has(object.spec.restic) && object.status.latestMoverStatus.result == "Failed" ?
+            params.destination + " has failed to restore; its status.latestMoverStatus has the log" :
           has(object.spec.restic) && object.status.latestMoverStatus.logs.contains("No eligible snapshots") ?
             params.destination + " found no backup; check that both sites use one repository" : ""
     - name: source
@@ -86,26 +92,38 @@ spec:
           has(object.status) && has(object.status.latestMoverStatus) && has(object.status.latestMoverStatus.logs) &&
           object.status.latestMoverStatus.logs.contains("Directory is empty") ?
             params.claim + " is empty, and VolSync makes no backup of that; put a file into it" : ""
-    # The source reports a failure only after eight attempts, which take a quarter of an hour.
+    # VolSync reports a failure only after eight attempts, which take a quarter of an hour or more.
     - name: backups
       type: Wait
       when: *planned
       target: *from
       timeout: 30s
-      wait:
+      wait: &jobs
         for:
-          {
-            apiVersion: batch/v1,
-            kind: Job,
-            namespace: '{{ .params.namespace }}',
-            name: 'volsync-src-{{ .params.source }}',
-          }
-        condition: 'true'
+          apiVersion: batch/v1
+          kind: Job
+          namespace: '{{ .params.namespace }}'
+          selector: { matchLabels: { app.kubernetes.io/created-by: volsync } }
+        allowEmpty: true
+        condition: size(objects) >= 0
       outputs:
         gap: >-
-          object != null && has(object.status.failed) && object.status.failed > 1 && !has(object.status.succeeded) ?
-            "the backups of " + params.claim + " fail; read the log of Job " + object.metadata.name +
+          objects.exists(job, has(job.status.failed) && job.status.failed > 1 && !has(job.status.succeeded) &&
+          job.metadata.ownerReferences.exists(owner, owner.kind == "ReplicationSource" && owner.name == params.source)) ?
+            "the backups of " + params.claim + " fail; read the log of their Job at " + params.from +
             ", and if it shows a stale lock, set spec.restic.unlock of " + params.source : ""
+    - name: restores
+      type: Wait
+      when: *planned
+      target: *to
+      timeout: 30s
+      wait: *jobs
+      outputs:
+        gap: >-
+          outputs.destination.values.pulls &&
+          objects.exists(job, has(job.status.failed) && job.status.failed > 1 && !has(job.status.succeeded) &&
+          job.metadata.ownerReferences.exists(owner, owner.kind == "ReplicationDestination" && owner.name == params.destination)) ?
+            "the restores of " + params.claim + " fail; read the log of their Job at " + params.to : ""
     # A gap stops no Emergency run. To start on what the claim has anyway, continue the run and skip this step.
     - name: is-replicated
       type: Wait
@@ -137,9 +155,7 @@ spec:
         for: *source
         jsonPath: '{.status.lastManualSync}'
         value: '{{ .outputs.source.values.tag }}'
-        failWhen: &failed >-
-          has(object.status.latestMoverStatus) && has(object.status.latestMoverStatus.result) &&
-          object.status.latestMoverStatus.result == "Failed"
+        failWhen: *failed
     - name: send-again
       type: KubernetesResource
       when: *planned
@@ -178,8 +194,9 @@ spec:
           spec:
             trigger: { manual: '{{ .outputs.destination.values.tag }}' }
             restic: { enableFileDeletion: true }
-    # The repository may be lost with the old site. A mover that exits with 3 could not open it, and has written nothing,
-    # so an Emergency run goes on with the last restore. VolSync shortens the name of a Job that would be too long.
+    # The repository may be lost with the old site. If the mover fails or cannot start, an Emergency run goes on with
+    # the last restore. It never ends a mover that runs, which would leave torn files.
+    # VolSync shortens the name of a Job that would be too long.
     - name: mover-starts
       type: Wait
       when: &may-fall-back >-
@@ -198,22 +215,25 @@ spec:
           namespace: '{{ .params.namespace }}'
           selector: { matchLabels: { job-name: 'volsync-dst-{{ .params.destination }}' } }
         allowEmpty: true
-        condition: objects.all(pod, pod.status.phase in ["Succeeded", "Failed"])
+        condition: >-
+          objects.all(pod, pod.status.phase in ["Succeeded", "Failed"] ||
+          has(pod.status.conditions) && pod.status.conditions.exists(one, has(one.reason) && one.reason == "Unschedulable") ||
+          has(pod.status.containerStatuses) && pod.status.containerStatuses.exists(one, has(one.state.waiting) &&
+            one.state.waiting.reason in ["ImagePullBackOff", "CreateContainerConfigError"]))
       outputs:
-        lacksRepository: >-
-          size(objects) > 0 && objects.all(pod, has(pod.status.containerStatuses) &&
-          pod.status.containerStatuses.exists(one, has(one.state.terminated) && one.state.terminated.exitCode == 3))
+        hasFailed: size(objects) > 0 && objects.all(pod, pod.status.phase != "Succeeded")
     - name: restored
       type: Wait
       when: >-
-        outputs.destination.values.receives && outputs.destination.values.pulls &&
-        (outputs.mover.phase != "Succeeded" || !outputs.mover.values.lacksRepository)
+        outputs.destination.values.receives && outputs.destination.values.pulls && !outputs.destination.values.hasFailed &&
+        (outputs.mover.phase != "Succeeded" || !outputs.mover.values.hasFailed)
       target: *to
       timeout: 4h
       wait:
         for: *destination
         jsonPath: '{.status.lastManualSync}'
         value: '{{ .outputs.destination.values.tag }}'
+        failWhen: *failed
     - name: receive-final
       type: KubernetesResource
       when: &receives-final runMode != "Emergency" && (outputs.destination.values.pulls || outputs.destination.values.replaces)
@@ -246,6 +266,7 @@ spec:
         for: *destination
         jsonPath: '{.status.lastManualSync}'
         value: '{{ .outputs.destination.values.tag }}-final'
+        failWhen: *failed
       outputs:
         gap: >-
           !has(object.spec.restic) || object.status.latestMoverStatus.logs.contains("restoring snapshot ") &&
@@ -260,7 +281,9 @@ spec:
       timeout: 10s
       wait:
         for: *destination
-        condition: object.status.latestMoverStatus.logs.contains("restoring snapshot ")
+        condition: >-
+          has(object.status.lastSyncTime) && (object.status.latestMoverStatus.result == "Failed" ||
+          object.status.latestMoverStatus.logs.contains("restoring snapshot "))
         failWhen: object.status.latestMoverStatus.logs.contains("No eligible snapshots")
     - name: park
       type: KubernetesResource

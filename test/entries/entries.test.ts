@@ -8,7 +8,8 @@ import { poll } from '../support/stack.js';
 import { ADDRESSES, deployApplication } from './application.js';
 import { installCloudNativePg, runCloudNativePg } from './cloudnative-pg.js';
 import { INGRESS } from './external-dns.js';
-import { failMover, installVolSync } from './volsync.js';
+import { report } from './reconcile.js';
+import { DESTINATION, failMover, installVolSync, SOURCE } from './volsync.js';
 
 useSites();
 beforeAll(() =>
@@ -70,8 +71,14 @@ describe('the shipped entries [O12.19] [O13.12]', { timeout: 1_200_000 }, () => 
     const shop = await deployApplication({ volume: pull(), kind: 'StatefulSet' });
     expect(await shop.protect()).not.toContain('asks to move data');
     await shop.expectReady('site-b');
-    for (const site of shop.both) await failMover(site, shop.app, 'uploads');
+    await failMover(shop.both[1], DESTINATION, shop.app, 'uploads');
+    await shop.expectReady('site-b', 'the restores of uploads fail');
+    await failMover(shop.both[0], SOURCE, shop.app, 'uploads');
     await shop.expectReady('site-b', 'the backups of uploads fail');
+    const destination = await sites.b.get({ ...DESTINATION, namespace: shop.app, name: 'uploads' });
+    await report(sites.b, destination, {
+      latestMoverStatus: { result: 'Failed', logs: 'Fatal: wrong password' },
+    });
     await shop.move('site-b', ...EMERGENCY);
     expect([shop.files['site-b/uploads'], (await shop.readStates())[1]]).toEqual([['first'], { web: 1 }]);
   });
@@ -92,6 +99,36 @@ describe('the shipped entries [O12.19] [O13.12]', { timeout: 1_200_000 }, () => 
     await shop.move('site-b');
     const resolved = ['files', 'site-a'].flatMap((name) => shop.dns.resolve(`${name}.${shop.host}`));
     expect(resolved).toEqual([ADDRESSES['site-b'], ADDRESSES['site-a']]);
+
+    for (const { kube } of shop.both) await kube.delete({ ...INGRESS, namespace: shop.app, name: 'files' });
+    await shop.expectReady(
+      'site-a',
+      /files\.\S+ is no longer published.*remove the traffic entries a-files\S+ and files/,
+    );
+  });
+
+  it("keep the old site's files without consent if it has run and stopped again during a move", async () => {
+    const shop = await deployApplication({ volume: pull() });
+    const { app, stack, files } = shop;
+    await shop.protect();
+    await shop.expectReady('site-b');
+    const web = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: app, name: 'web' };
+    const failOver = (...flags: string[]) =>
+      sites.cli('failover', app, '--to', 'site-b', '--yes', '--watch', '-n', stack.namespace, ...flags);
+    shop.both[1].isLost = true;
+    const run = await shop.start('to-site-b');
+    await stack.until(run, (one) =>
+      actionsOf(one).some(({ name, phase }) => name === 'restored' && phase === 'Running'),
+    );
+    for (const replicas of [1, 0]) await sites.a.patch(web, { spec: { replicas } }, { kind: 'merge' });
+    files['site-a/uploads'] = ['first', 'late'];
+    shop.both[1].isLost = false;
+    expect((await stack.ended(run)).status.message).toContain('scaled or edited repeatedly since the stop');
+    const refused = await failOver();
+    expect(refused.out + refused.err).toContain('what it has written since will be lost');
+    expect(files['site-a/uploads']).toEqual(['first', 'late']);
+    const accepted = await failOver('--accept', `PlanNotReady:${app}-to-site-b/stop`);
+    expect(accepted.code, accepted.out + accepted.err).toBe(0);
   });
 
   it('finish a move whose old site has restarted, and never go back to a fenced database', async () => {
@@ -119,7 +156,11 @@ describe('the shipped entries [O12.19] [O13.12]', { timeout: 1_200_000 }, () => 
     await shop.move('site-a', ...EMERGENCY);
     await until(() => databases['site-b'].isFenced);
     const { status } = await stack.ended(await shop.start('to-site-b', ...EMERGENCY));
-    expect(status).toMatchObject({ phase: 'Failed', message: expect.stringContaining('has-rejoined') });
+    expect(status).toMatchObject({
+      phase: 'Failed',
+      message: expect.stringContaining('has not rejoined since'),
+    });
+    expect(await shop.readStates()).toEqual([{ web: 1 }, { web: 0 }]);
     expect([databases['site-a'].isFenced, databases['site-b'].isFenced]).toEqual([false, true]);
   });
 
@@ -130,7 +171,7 @@ describe('the shipped entries [O12.19] [O13.12]', { timeout: 1_200_000 }, () => 
     shop.both[0].isLost = true;
     shop.files['site-a/uploads'] = ['unsent'];
     const run = await shop.start('to-site-b');
-    for (const [action, position] of Object.entries({ sent: '2/0/5', final: '2/0/7' })) {
+    for (const [action, position] of Object.entries({ sent: '2/0/6', final: '2/0/8' })) {
       await shop.stack.until(run, ({ status }) =>
         actionsOf({ status }).some((one) => one.name === action && one.phase === 'Running'),
       );

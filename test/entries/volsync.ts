@@ -29,21 +29,33 @@ export const installVolSync = (kube: KubeClient) =>
 const failing = new Set<string>();
 
 /** Leaves what the real mover does after two attempts. No controller of Kubernetes touches a Job that another one manages. */
-export async function failMover({ name: site, kube }: Site, namespace: string, name: string): Promise<void> {
+export async function failMover(
+  { name: site, kube }: Site,
+  type: typeof SOURCE,
+  namespace: string,
+  name: string,
+): Promise<void> {
   failing.add(`${site}/${namespace}/${name}`);
   const spec = {
     restartPolicy: 'Never',
     schedulerName: 'none',
     containers: [{ name: 'restic', image: 'restic:1' }],
   };
+  const { uid } = (await kube.get({ ...type, namespace, name })).metadata;
+  const jobName = `volsync-${type === SOURCE ? 'src' : 'dst'}-${name}`;
   const job = await kube.create({
     apiVersion: 'batch/v1',
     kind: 'Job',
-    metadata: { namespace, name: `volsync-src-${name}` },
+    metadata: {
+      namespace,
+      name: jobName,
+      labels: { 'app.kubernetes.io/created-by': 'volsync' },
+      ownerReferences: [{ ...type, name, uid }],
+    },
     spec: { managedBy: 'example.test/stand-in', suspend: true, template: { spec } },
   });
   await report(kube, job, { failed: 2 });
-  const metadata = { namespace, name: 'mover', labels: { 'job-name': `volsync-dst-${name}` } };
+  const metadata = { namespace, name: 'mover', labels: { 'job-name': jobName } };
   const containerStatuses = [
     {
       name: 'restic',
@@ -51,7 +63,7 @@ export async function failMover({ name: site, kube }: Site, namespace: string, n
       imageID: '',
       ready: false,
       restartCount: 0,
-      state: { terminated: { exitCode: 3 } },
+      state: { terminated: { exitCode: 1 } },
     },
   ];
   const pod = await kube.create({ apiVersion: 'v1', kind: 'Pod', metadata, spec });

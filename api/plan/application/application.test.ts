@@ -6,7 +6,8 @@ import { checkMove, findRestartedSite } from './moves.js';
 import { APPLICATION_TYPE } from './names.js';
 import { buildMoveDefinitions } from './plans.js';
 import { checkNamespaceClaim, judgeApplication } from './ready.js';
-import { listOverwriteRisks, listNewMoves, recordMove } from './runs.js';
+import { listUnjoinedRisks } from './rejoin.js';
+import { canMoveAgain, listRestartRisks, listOverwriteRisks, listNewMoves, recordMove } from './runs.js';
 import { applicationStatusSchema, type DRApplicationStatus as Status } from './schema.js';
 import { recordSurvey } from './survey.js';
 import { validateApplication } from './validate.js';
@@ -304,6 +305,63 @@ it('remembers that the old site was restarted, until a run stops it again [O13.7
     expect(listOverwriteRisks(moved, { metadata: { name: 'plan' } }, to)).toMatchObject([
       { entry: 'PlanNotReady:plan/data/db' },
     ]);
+});
+
+describe('an application with a rejoin [O13.7]', () => {
+  const data = ['db', 'files'].map((name) => ({
+    name,
+    covers: [],
+    workflowRef: { name },
+    rejoinRef: { name },
+  }));
+  const plan = { metadata: { name: 'shop-to-b' } };
+  const runWith = (...phases: string[]) => ({
+    metadata: { name: 'first' },
+    status: {
+      stageStatuses: [
+        { name: 'data', workflowExecutions: phases.map((phase) => ({ phase })) },
+        { name: 'start', phase: 'Succeeded' },
+      ],
+    },
+  });
+
+  it('begins again only while no data has changed its direction', () => {
+    const runs = [runWith('Failed', 'Skipped'), runWith('Succeeded', 'Failed')];
+    expect(runs.map((run) => canMoveAgain(shop({}, { data }), run))).toEqual([true, false]);
+  });
+
+  it('needs consent to overwrite an old site that only its run has seen running', () => {
+    const rejoin = { type: 'Workloads', phase: 'Failed', reason: 'StillRunning' };
+    const failed = move(HEALTHY, 'b', 'Failed', { stop: {}, start: {}, rejoin });
+    const application = shop(survey(failed, 20, site('a', IDLE), site('b', LIVE)), { data });
+    const earlier = runWith('Succeeded', 'Succeeded');
+    expect(
+      [true, false].map((isPlanned) => listRestartRisks(application, plan, { earlier, isPlanned })),
+    ).toMatchObject([[{ entry: 'PlanNotReady:shop-to-b/stop' }], []]);
+  });
+
+  it.each([
+    ['an Emergency run', { runMode: 'Emergency' }, ['db', 'files']],
+    ['a Planned run', { runMode: 'Planned' }, []],
+    ['a rejoin', { runMode: 'Emergency', rejoined: at(20) }, []],
+    ['an earlier rejoin', { runMode: 'Emergency', rejoined: at(5) }, ['db', 'files']],
+    ['a replication that was restored by hand', { runMode: 'Emergency', lastSync: at(20) }, ['files']],
+  ])(
+    'after %s, lets an Emergency run go back unless these are old',
+    (_, { runMode, rejoined, lastSync }, names) => {
+      const histories = {
+        'shop-to-b': [{ phase: 'Succeeded', runMode, completionTime: at(10) }],
+        'shop-rejoin-a': [{ phase: rejoined ? 'Succeeded' : 'Failed', completionTime: rejoined ?? at(20) }],
+      };
+      const status = { activeSite: 'b', data: { site: 'a', entries: [{ name: 'db', lastSync }] } };
+      const risks = listUnjoinedRisks(shop(status, { data }), 'a', (name) => ({
+        status: { executionHistory: histories[name] },
+      }));
+      expect(risks.map(({ entry }) => entry)).toEqual(
+        names.map((name) => `PlanNotReady:shop-to-a/data/${name}`),
+      );
+    },
+  );
 });
 
 describe('the active site', () => {

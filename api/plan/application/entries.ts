@@ -1,5 +1,5 @@
 /** The entries of an application, as its plans and surveys use them. The functions are pure. */
-import { listSwitchedHosts } from './hosts.js';
+import { groupDnsEntries, listSwitchedHosts } from './hosts.js';
 import type { DataEntry, DRApplicationSpec, TrafficEntry } from './schema.js';
 
 export type Entry = TrafficEntry & Partial<DataEntry>;
@@ -13,6 +13,7 @@ export function buildSurveyScope(spec: DRApplicationSpec): Pick<DRApplicationSpe
   covered: string[];
   hasTraffic: boolean;
   hosts: string[] | undefined;
+  dnsEntries: Record<string, string[]> | undefined;
 } {
   const { namespaces, exclude = [], data = [], traffic, gitOps } = spec;
   const moved = data.flatMap(({ workflowRef, covers }) => (workflowRef === undefined ? [] : covers));
@@ -22,6 +23,8 @@ export function buildSurveyScope(spec: DRApplicationSpec): Pick<DRApplicationSpe
     covered: data.flatMap(({ covers }) => covers),
     hasTraffic: traffic?.length !== 0,
     hosts: listSwitchedHosts(spec),
+    // A switch may leave both sites without an Ingress.
+    dnsEntries: spec.switch === undefined ? groupDnsEntries(spec) : undefined,
     gitOps,
     switch: spec.switch,
   };

@@ -13,6 +13,7 @@ interface HostFields {
   host?: string;
 }
 
+export const DNS_PROOF = 'dns-answer';
 const HOST_PARAMETER = 'host';
 
 const withoutRoot = (host: string): string => host.trim().replace(/\.$/, '');
@@ -50,4 +51,19 @@ export function listSwitchedHosts({
     traffic.every(({ workflowRef }) => workflowRef !== undefined) &&
     params.some(({ name }) => name === HOST_PARAMETER);
   return isByName ? [...new Set(params.map(({ value = '' }) => withoutRoot(String(value))))] : undefined;
+}
+
+/** The entries of each name that external-dns publishes, as `init` writes them: its switches, and then their proof. */
+export function groupDnsEntries({
+  traffic = [],
+}: Pick<DRApplicationSpec, 'traffic'>): Record<string, string[]> {
+  const groups: [host: string, entries: string[]][] = [];
+  let switches: string[] = [];
+  for (const { name, workflowRef, params } of traffic) {
+    const host = params?.find((one) => one.name === HOST_PARAMETER)?.value;
+    if (workflowRef?.name === DNS_PROOF && host !== undefined && switches.length > 0)
+      groups.push([withoutRoot(String(host)), [...switches, name]]);
+    switches = workflowRef?.name.startsWith('external-dns-') === true ? [...switches, name] : [];
+  }
+  return Object.fromEntries(groups);
 }

@@ -1,6 +1,7 @@
 /** The two moves of an application, and when each is allowed. The functions are pure, and load no schema. */
 import { LABELS } from '../../core/group.js';
 import type { ObjectMeta } from '../../core/schema.js';
+import { formatRisk } from '../consent.js';
 import { shortenDnsLabel } from '../naming.js';
 import type { PlanRefusal } from '../reasons.js';
 import type { DRPlanExecution } from '../types.js';
@@ -48,6 +49,9 @@ export const runsWholeApplication = ({ status }: Pick<DRApplication, 'status'>, 
 /** The site that an unfinished move has stopped, if it has run again since. Either site may then have the newer data. */
 export const findRestartedSite = ({ status }: DRApplication): string | undefined =>
   status?.move?.restarted === true ? status.move.stopped : undefined;
+
+/** The consent to go on with a move although its old site has run again. */
+export const formatRestartRisk = (plan: string): string => formatRisk('PlanNotReady', `${plan}/stop`);
 
 /** Whether the data that an attempt has moved to `to` may be old, and that site has not served with it. */
 export function isOvertaken(application: DRApplication, to: string, { status }: DRPlanExecution): boolean {

@@ -7,8 +7,15 @@ import { isCatchUp } from '../runs/owed-steps.js';
 import { flatMapActions } from '../status-actions.js';
 import type { ActionStatus, DRPlan, DRPlanExecution, ExecutionRecord } from '../types.js';
 import { isPassive, mayHaveEffect } from '../undo/action-effect.js';
+import { groupEntries } from './entries.js';
 import { applyLosses } from './losses.js';
-import { findDestination, findOtherSite, findRestartedSite, isOvertaken } from './moves.js';
+import {
+  findDestination,
+  findOtherSite,
+  findRestartedSite,
+  formatRestartRisk,
+  isOvertaken,
+} from './moves.js';
 import type { DRApplication, DRApplicationStatus } from './schema.js';
 
 /** An entry of the history of the plan that moves the application to `to`. */
@@ -142,23 +149,41 @@ function findStop(
   );
   const { stopped, restarted } = application.status?.move ?? {};
   if (operationType === 'Revert') return {};
-  return stops.length > 0 ? { stopped: findOtherSite(application, to) } : { stopped, restarted };
+  const from = findOtherSite(application, to);
+  // The site may be stopped again before a survey sees it run.
+  if (hasFoundRestart(run)) return { stopped: from, restarted: true };
+  return stops.length > 0 ? { stopped: from } : { stopped, restarted };
 }
 
-/** Data that needs a rejoin has changed its direction, so the same move cannot copy it again. */
-export const canMoveAgain = ({ spec }: DRApplication, run: DRPlanExecution): boolean =>
-  !hasMovedData(run) || (spec.data ?? []).every(({ rejoinRef }) => rejoinRef === undefined);
+const hasFoundRestart = (run: DRPlanExecution | undefined): boolean =>
+  flatMapActions(run?.status?.stageStatuses ?? [], ({ type, phase, reason }, _, { name }) =>
+    ['recheck', 'rejoin'].includes(name) && type === 'Workloads' && phase === 'Failed' ? reason : [],
+  ).includes('StillRunning');
 
-/** For the continuation of an attempt (O13.7). */
-export function listRestartRisks(application: DRApplication, plan: DRPlan, earlier: DRPlanExecution): Risk[] {
+/** Data that needs a rejoin has changed its direction, so the same move cannot copy it again. */
+export function canMoveAgain({ spec }: DRApplication, { status }: DRPlanExecution): boolean {
+  const workflows = status?.stageStatuses?.find(({ name }) => name === 'data')?.workflowExecutions;
+  return groupEntries('data', spec).every(
+    ([entry], index) => entry?.rejoinRef === undefined || workflows?.[index]?.phase !== 'Succeeded',
+  );
+}
+
+/** For the continuation of an attempt (O13.7). A Planned one ends with a rejoin, which replaces the old site's data. */
+export function listRestartRisks(
+  application: DRApplication,
+  plan: DRPlan,
+  { earlier, isPlanned }: { earlier: DRPlanExecution; isPlanned: boolean },
+): Risk[] {
   const { name, namespace } = application.metadata;
   const to = findDestination(application, plan.metadata.name) ?? '';
-  if (!isOvertaken(application, to, earlier)) return [];
-  const fix = canMoveAgain(application, earlier)
+  const [from, canBeginAgain] = [findOtherSite(application, to), canMoveAgain(application, earlier)];
+  const isOverwritten = isPlanned && !canBeginAgain && findRestartedSite(application) === from;
+  if (!isOverwritten && !isOvertaken(application, to, earlier)) return [];
+  const fix = canBeginAgain
     ? `so begin again: drover failover ${name} --to ${to} -n ${namespace}`
-    : `and the data is at ${to} already, so what it has written since will be lost; save that, and stop its workloads again`;
-  const refusal = `${findOtherSite(application, to)} has run again since "${earlier.metadata.name}" stopped it, ${fix}`;
-  return [{ entry: formatRisk('PlanNotReady', `${plan.metadata.name}/stop`), refusal }];
+    : `and data has moved to ${to} already, so what it has written since will be lost; save that, and stop its workloads again`;
+  const refusal = `${from} has run again since "${earlier.metadata.name}" stopped it, ${fix}`;
+  return [{ entry: formatRestartRisk(plan.metadata.name), refusal }];
 }
 
 /** A field that is absent stays as it was. */

@@ -9,7 +9,7 @@ import {
   SITE_PARAMETERS,
 } from '../../../api/plan/application/moves.js';
 import { checkNamespaceClaim } from '../../../api/plan/application/ready.js';
-import { checkRejoin } from '../../../api/plan/application/rejoin.js';
+import { checkRejoin, listUnjoinedRisks } from '../../../api/plan/application/rejoin.js';
 import { isNewPlannedRun, listOverwriteRisks, listRestartRisks } from '../../../api/plan/application/runs.js';
 import type { DRApplication } from '../../../api/plan/application/schema.js';
 import { isSkipAllRevert } from '../../../api/plan/effects/skip-all.js';
@@ -137,7 +137,8 @@ export async function awaitMove(
       execution.metadata.namespace,
       spec.continueExecutionRef,
     );
-    const risks = earlier === undefined ? [] : listRestartRisks(application, plan, earlier);
+    const risks =
+      earlier === undefined ? [] : listRestartRisks(application, plan, { earlier, isPlanned: goesOn });
     throwIfRejected(checkConsent(spec.accept ?? [], risks, () => false));
   }
   if (usesRecordedSnapshot(execution)) return undefined;
@@ -152,7 +153,9 @@ export async function awaitMove(
           : message,
     }),
   );
-  const risks = [...listOverwriteRisks(application, plan, to), ...gaps];
+  const findPlan = (name: string): DRPlan | undefined => deps.caches.plans.get(plan.metadata.namespace, name);
+  const unjoined = spec.runMode === 'Emergency' ? listUnjoinedRisks(application, to, findPlan) : [];
+  const risks = [...listOverwriteRisks(application, plan, to), ...unjoined, ...gaps];
   // A gap may close by itself, so an entry that matches none is no mistake.
   throwIfRejected(checkConsent(spec.accept ?? [], risks, () => false));
   return undefined;

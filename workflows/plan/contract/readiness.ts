@@ -41,6 +41,7 @@ export interface SurveyRequest {
   covered: string[];
   hasTraffic?: boolean;
   hosts?: string[] | undefined;
+  dnsEntries?: Record<string, string[]> | undefined;
   gitOps?: WorkloadsAction['gitOps'];
   switch?: WorkloadsAction['switch'];
   /** What the last survey has found in Git, by site. */

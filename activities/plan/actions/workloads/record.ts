@@ -61,7 +61,7 @@ export async function readApplication({
 }
 
 /** A document without an object has no undo. */
-const toAbsentDocument = (key: ObjectKey, more?: object): PriorDocument => {
+export const toAbsentDocument = (key: ObjectKey, more?: object): PriorDocument => {
   const { apiVersion, kind, namespace, name } = key;
   const intent: KubeObject = { apiVersion, kind, metadata: { namespace, name }, ...more };
   return { key, operation: 'Patch', object: null, intent, selectedBy: SELECTED_BY };

@@ -18,6 +18,8 @@ export interface SurveyScope {
   hasTraffic?: boolean | undefined;
   /** Set if a move switches only these host names. */
   hosts?: readonly string[] | undefined;
+  /** By host name, the traffic entries that need an entry point with that name. */
+  dnsEntries?: Record<string, string[]> | undefined;
   gitOps?: GitOps | undefined;
   switch?: Switch | undefined;
 }

@@ -11,7 +11,7 @@ import type { AttemptResult } from '../../attempt/handler.js';
 import { watchObjectsUntil } from '../../objects/observe.js';
 import { isStatefulSet } from '../objects/losses/stateful-set.js';
 import { hasPodEnded } from '../objects/undo/owned-pods.js';
-import { listRunning, planStop } from './changes.js';
+import { planStop } from './changes.js';
 import type { Change } from './changes.js';
 import { formatNames } from './session.js';
 import type { Session } from './session.js';
@@ -131,20 +131,6 @@ function concludeStop(site: Site, changes: readonly Change[], { notes }: Session
     ...(isMissing && { isUnproven: unproven('NoEvidence.namespace') }),
     ...(jobs.length > 0 && { outputs: { stopUnconfirmed: jobs.slice(0, MAX_UNCONFIRMED_STOPS) } }),
   };
-}
-
-/** A person or a release may have started something since the Stop (S18.12). */
-export async function confirmStopped(session: Session): Promise<AttemptResult> {
-  const running = listRunning(await session.read());
-  if (running.length === 0) return { kind: 'succeeded', message: 'nothing runs' };
-  const advice =
-    session.attempt.action.workloads?.application === undefined
-      ? 'stop that, and continue the run'
-      : 'repeat "drover failover", which begins again or says what to do';
-  return refuseAction(
-    'StillRunning',
-    `${formatNames(running)} has started since the stop, and may have changed data; ${advice}`,
-  );
 }
 
 type PodWaiter = (site: Site, pods: readonly SitePod[], jobs: Site['jobs']) => Promise<Site | Obstacle>;

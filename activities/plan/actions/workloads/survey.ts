@@ -71,6 +71,9 @@ export async function surveySite(
     ...describeUnaccountedPods(site).map((gap) => ({ reason: 'UnaccountedPod' as const, ...gap })),
     ...listUnaccountedClaims(kept, site, scope),
     ...listUnaccountedHosts(entries.objects, scope),
+    ...(entries.unlisted.some(({ kind }) => ['Ingress', 'Service'].includes(kind))
+      ? []
+      : listRemovedHosts(entries.objects, scope)),
     ...gitOps.gaps,
   ];
   return {
@@ -167,6 +170,17 @@ function listUnaccountedHosts(entryPoints: readonly KubeObject[], { hosts, exclu
       reason: 'UnaccountedHost',
       subject,
       message: `no traffic entry switches ${subject}, so it would still lead to the old site; repeat "drover init", or add an entry for it`,
+    }));
+}
+
+function listRemovedHosts(entryPoints: readonly KubeObject[], { dnsEntries = {} }: SurveyScope): Gaps {
+  const published = new Set(entryPoints.flatMap(listHosts));
+  return Object.entries(dnsEntries)
+    .filter(([host]) => !published.has(host))
+    .map(([subject, names]) => ({
+      reason: 'UnaccountedHost',
+      subject,
+      message: `${subject} is no longer published, so a move would wait for it in vain; remove the traffic entries ${names.join(' and ')}`,
     }));
 }
 

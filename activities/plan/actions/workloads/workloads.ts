@@ -20,6 +20,7 @@ import { loadRecordedState, undoObjectTasks } from '../objects/object-undo-all.j
 import { recordPriorState } from '../objects/prior-record.js';
 import { adviseOnRunningPods } from '../objects/undo/scaled-workloads.js';
 import { planStop } from './changes.js';
+import { confirmStopped, recordChangeCounts } from './confirm-stopped.js';
 import { moveWorkloads } from './move.js';
 import { isStandbySwitch } from './moved-fields.js';
 import { readPlan } from './plan.js';
@@ -38,7 +39,7 @@ import type { Session } from './session.js';
 import { formatName } from './site.js';
 import type { Site } from './site.js';
 import { describeDefaults, describeMissing } from './start.js';
-import { confirmStopped, createPodWaiter } from './stop.js';
+import { createPodWaiter } from './stop.js';
 import { askSyncers, maySuspend, suspendBeforeMove } from './syncers.js';
 
 export const workloadsHandler: Handler & Required<Pick<Handler, 'capture' | 'writes'>> = {
@@ -145,6 +146,7 @@ async function perform(session: Session): Promise<AttemptResult> {
   );
   if ('kind' in admitted) return admitted;
   const { result, changes } = await moveWorkloads(plan, session);
+  if (result.kind === 'succeeded' && plan.start === undefined) await recordChangeCounts(session);
   if (result.kind !== 'succeeded' || changes.length > MAX_OBJECTS) return result;
   const resourceRefs = plan.start
     ? changes.map(({ object }) => keyOf(object))

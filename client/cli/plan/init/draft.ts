@@ -179,9 +179,14 @@ async function addHosts(
   sites: Sites,
 ): Promise<TrafficEntry[] | undefined> {
   const { traffic = [] } = spec;
-  if (listSwitchedHosts(spec) === undefined) return spec.traffic;
+  const switched = listSwitchedHosts(spec);
+  if (switched === undefined) return spec.traffic;
   const gaps = withoutLocalHosts((await surveyBoth(sites, spec)).flatMap((survey) => survey.gaps));
-  const hosts = unique(gaps.flatMap(({ reason, subject }) => (reason === 'UnaccountedHost' ? subject : [])));
+  const hosts = unique(
+    gaps.flatMap(({ reason, subject }) =>
+      reason === 'UnaccountedHost' && !switched.includes(subject) ? subject : [],
+    ),
+  );
   const found = hosts.map(
     (host) =>
       products.traffic.find(

@@ -2,13 +2,11 @@
 import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { formatName } from '../../../../../activities/plan/actions/workloads/site.js';
-import { findDnsAnnotation, listHosts } from '../../../../../api/plan/application/hosts.js';
+import { DNS_PROOF, findDnsAnnotation, listHosts } from '../../../../../api/plan/application/hosts.js';
 import type { TrafficEntry } from '../../../../../api/plan/application/schema.js';
 import type { KubeObject } from '../../../../../kube/object.js';
 import { findZone, nameOwnerRecord, publishes, UNKNOWN, type Controller } from './dns-controllers.js';
 import { toParams, toSiteParams, type Recognized, type SiteObjects } from './pairs.js';
-
-export const DNS_PROOF = 'dns-answer';
 
 export type DnsSite = SiteObjects & { controllers: readonly Controller[] };
 

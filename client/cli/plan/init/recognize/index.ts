@@ -11,7 +11,8 @@ import { ignoring, isForbidden } from '../../../../../kube/error.js';
 import type { KubeObject } from '../../../../../kube/object.js';
 import { recognizeCloudNativePg } from './cloudnative-pg.js';
 import { CONTROLLER_SELECTORS, listControllers } from './dns-controllers.js';
-import { DNS_PROOF, recognizeExternalDns, type DnsSite } from './external-dns.js';
+import { DNS_PROOF } from '../../../../../api/plan/application/hosts.js';
+import { recognizeExternalDns, type DnsSite } from './external-dns.js';
 import type { Recognized, SiteObjects } from './pairs.js';
 import { recognizeVolSync, VOLSYNC_TYPES } from './volsync.js';
 
