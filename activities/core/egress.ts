@@ -5,6 +5,7 @@
 import { lookup } from 'node:dns/promises';
 import { connect as connectSocket, isIP } from 'node:net';
 import type { LookupFunction, Socket } from 'node:net';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import ipaddr from 'ipaddr.js';
 import { buildConnector } from 'undici';
 import { matchesNoProxy } from '../../api/core/proxy.js';
@@ -153,8 +154,16 @@ function createConnector(
   tunnel: Tunnel,
   { insecure, onConnect, tls }: ConnectorOptions,
 ): buildConnector.connector {
-  const settings = { timeout: CONNECT_TIMEOUT_MS, ...tls, rejectUnauthorized: !insecure };
+  let secureContext: SecureContext | undefined;
   async function connect(target: buildConnector.Options, callback: buildConnector.Callback): Promise<void> {
+    // Parsing the certificates takes as long as a handshake. A bad one fails the connection.
+    secureContext ??= tls && createSecureContext(tls);
+    const settings = {
+      timeout: CONNECT_TIMEOUT_MS,
+      servername: tls?.servername,
+      secureContext,
+      rejectUnauthorized: !insecure,
+    };
     const host = normalizeHost(target.hostname);
     const isTls = target.protocol === 'https:';
     const port = Number(target.port) || (isTls ? 443 : 80);

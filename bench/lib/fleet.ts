@@ -57,7 +57,7 @@ export async function deployFleet({ system, progress }: Bench, count: number, ea
   const applications = Array.from({ length: count }, (_, index) => `app${index}`);
   const listWorkloads = (application: string): string[] =>
     Array.from({ length: each }, (_, index) => `${application}-${index}`);
-  const limitMs = 300_000 + count * 10_000;
+  const limitMs = 300_000 + count * 20_000;
   const watches = new Map<SiteName, ObjectWatch<Deployment>>();
   for (const context of SITE_NAMES) {
     const kube = createKubeClient(loadKubeConfig({ file: kubeconfig, context }));

@@ -1,14 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { APPLICATION_TYPE } from '../../api/plan/application/names.js';
+import type { DRApplication } from '../../api/plan/application/schema.js';
 import { SITE_NAMES } from '../../local/sites/names.js';
 import type { Bench, Scenario } from '../lib/bench.js';
 import { costFigure, findFigureValue, type Figure } from '../lib/figures.js';
 import { deployFleet, FLEET_LABEL, type Fleet, type SiteName } from '../lib/fleet.js';
 import { measureFleetMove, type FleetMove } from '../lib/fleet-move.js';
+import { withBenchTimeout } from '../lib/load.js';
 import { measureCosts } from '../lib/measure.js';
+import { watchObjects } from '../lib/object-watch.js';
 import { timeProgressStep, withProgressStep } from '../lib/progress.js';
 
 const GROWTH = 10;
-const RETRY_MS = 5_000;
 
 export const fleetScenario: Scenario = {
   name: 'fleet',
@@ -95,7 +98,7 @@ async function measureFleet(bench: Bench, fleet: Fleet): Promise<Figure[]> {
     ['site-b', (from) => move({ name: 'two workers', from, losesWorker: true }, floor.move)],
   ];
   for (const [index, [from, run]] of cases.slice(0, bench.size('cases')).entries()) {
-    if (index > 0) await awaitReady(bench, fleet, from);
+    if (index > 0) await awaitChecks(bench, fleet, from);
     await run(from);
   }
   return figures;
@@ -137,22 +140,26 @@ async function protect(bench: Bench, fleet: Fleet): Promise<Figure[]> {
     figures.set(args[0], costFigure(`drover ${args[0]}`, seconds, 's'));
   };
   for (const args of commands) await time(...args);
-  figures.set('until ready', costFigure('until ready', await awaitReady(bench, fleet, 'site-a'), 's'));
-  await time('ready', '--from', 'site-a', '-A');
+  const checks = await awaitChecks(bench, fleet, 'site-a');
+  if (findFigureValue(checks, 'not ready') === 0) await time('ready', '--from', 'site-a', '-A');
   await time('backup', `${dir}.tar.gz`, '--without-secrets');
-  return [...figures.values()];
+  return [...figures.values(), ...checks];
 }
 
-/** @returns the seconds until every application can leave the site */
-function awaitReady(bench: Bench, fleet: Fleet, site: SiteName): Promise<number> {
-  return timeProgressStep(bench.progress, `waiting until all can leave ${site}`, async () => {
-    for (const until = Date.now() + fleet.limitMs; ; await sleep(RETRY_MS))
-      try {
-        return await fleet.drover('ready', '--from', site, '-A');
-      } catch (error) {
-        if (Date.now() > until) throw error;
-      }
-  });
+/** Waits until every application has a verdict at the site. One that is not ready can still be moved. */
+async function awaitChecks({ system, progress }: Bench, fleet: Fleet, site: SiteName): Promise<Figure[]> {
+  const watch = await watchObjects<DRApplication>(system.kube, APPLICATION_TYPE, undefined);
+  const verdictOf = ({ status }: DRApplication): string =>
+    (status?.activeSite === site && status.conditions?.find(({ type }) => type === 'Ready')?.status) ||
+    'Unknown';
+  const all = Promise.all(
+    fleet.applications.map((name) => watch.until(name, (one) => verdictOf(one) !== 'Unknown')),
+  );
+  const seconds = await timeProgressStep(progress, `checking the applications at ${site}`, () =>
+    withBenchTimeout(fleet.limitMs, () => 'the checks did not end', all),
+  ).finally(() => watch.close());
+  const unready = (await all).filter(({ object }) => verdictOf(object) !== 'True');
+  return [costFigure('until checked', seconds, 's'), costFigure('not ready', unready.length, '')];
 }
 
 async function measureIdle(bench: Bench, { applications }: Fleet): Promise<Figure[]> {

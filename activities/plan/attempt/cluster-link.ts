@@ -4,6 +4,7 @@
  */
 import { LRUCache } from 'lru-cache';
 import { Agent, type Dispatcher } from 'undici';
+import { KEEP_ALIVE_MS } from '../../../kube/certificate-endpoint.js';
 import type { DiscoveredGroups } from '../../../kube/discovery.js';
 import type { TargetCluster } from '../../../kube/target-kubeconfig.js';
 import type { EgressPolicy } from '../../core/egress.js';
@@ -37,7 +38,7 @@ function createClusterLink(tls: TargetCluster['tls'], egress: EgressPolicy): Clu
   let agent: Agent | undefined;
   return {
     // The number of connections has no limit, which watches would use up. The worker's slots bound it.
-    getDispatcher: () => (agent ??= new Agent({ connect })),
+    getDispatcher: () => (agent ??= new Agent({ connect, keepAliveTimeout: KEEP_ALIVE_MS })),
     disconnect() {
       agent?.close().catch(() => undefined);
       agent = undefined;

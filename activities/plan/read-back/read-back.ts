@@ -49,7 +49,7 @@ export interface ReadBackDeps extends TargetDeps {
 /** An action with its records. One of another site has no cluster, because only that site's workers may connect. */
 type LoadedAction = { source: WritingAction; site: string | undefined } & (
   | { cluster: ActionCluster; writes: RecordedWrite[]; readings: Reading[] }
-  | { cause: string }
+  | { cause: string; silentHost: string | undefined }
 );
 
 const COMPARE = {
@@ -90,7 +90,7 @@ export async function readBack(
   const listUnread = (of: string | undefined): Reading[] =>
     actions.flatMap((one) =>
       'cause' in one && one.site === of && one.source.isEarlierAttempt !== true
-        ? notChecked(one.source, one.cause)
+        ? { ...notChecked(one.source, one.cause), ...(one.source.isProbe && { cluster: one.silentHost }) }
         : [],
     );
 
@@ -179,7 +179,8 @@ async function loadAction(source: WritingAction, context: Context): Promise<Load
       readings: await readMissing(source, found?.state, cluster, context),
     };
   } catch (error) {
-    return { source, site, cause: context.explain(error) };
+    const silentHost = error instanceof NotReadable ? error.silentHost : undefined;
+    return { source, site, cause: context.explain(error), silentHost };
   }
 }
 

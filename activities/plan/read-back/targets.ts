@@ -23,6 +23,13 @@ export interface TargetDeps extends PlanAccountDeps {
 /** Its message is the cause of a result "not checked". */
 export class NotReadable extends Error {
   override readonly name = 'NotReadable';
+  readonly silentHost: string | undefined;
+
+  /** @param silentHost that of a cluster which has not answered this request */
+  constructor(message: string, silentHost?: string) {
+    super(message);
+    this.silentHost = silentHost;
+  }
 }
 
 export interface ActionCluster {
@@ -60,7 +67,7 @@ export function createClusterOpener(
           const isSilent = bounded.aborted || (error instanceof KubeError && error.code === 0);
           if (signal.aborted || !isSilent) throw error;
           silentHosts.add(host);
-          throw new NotReadable(`${cluster} did not answer within ${formatDuration(requestMs)}`);
+          throw new NotReadable(`${cluster} did not answer within ${formatDuration(requestMs)}`, host);
         }),
       );
     },

@@ -72,7 +72,7 @@ export interface Comparison {
 export interface Reading extends Comparison, Pick<WritingAction, 'execution' | 'at' | 'name'> {
   /** Absent if the action's objects are unknown. */
   object?: string | undefined;
-  /** For a catch-up: the host of the action's `target`. */
+  /** For a catch-up: the host of the action's `target`. A probe that has failed has it only if that was silent. */
   cluster?: string | undefined;
 }
 

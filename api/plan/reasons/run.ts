@@ -61,7 +61,7 @@ export const NOT_PROGRESSING = {
       'The run starts once a worker has read both sites of its application.',
       "If this lasts, check that a worker is running, and read the application's Ready condition.",
     ],
-    WaitingForTurn: ['The start limiter is delaying the run.'],
+    WaitingForTurn: ['Other runs or catch-ups go first.'],
     WorkersBusy: [
       'All worker slots are in use.',
       'Add workers, or raise `--max-activities` or `--max-waits`.',

@@ -4,6 +4,7 @@
  */
 import type { Condition } from '../../../api/core/schema.js';
 import { FAILURE_EVENT } from '../../../api/core/warning.js';
+import { isAutomaticCatchUp } from '../../../api/plan/runs/automatic-catch-up.js';
 import { isOpenRun } from '../../../api/plan/runs/links.js';
 import { listNestingLevels } from '../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanStatus } from '../../../api/plan/types.js';
@@ -15,20 +16,25 @@ import { readLiveExecution } from '../executions.js';
 import { isStandby } from '../journal/standby.js';
 import type { ReadBackDeps, Subject } from '../read-back/request.js';
 import { listWithNested } from '../read-back/subjects.js';
+import { createEvaluationSlots } from '../readiness/slots.js';
 import { reviewOppositeRuns } from '../reversal/opposite-runs.js';
 import { StartRejectedError } from '../../../api/plan/runs/start-rejected.js';
 import { readSnapshot } from '../start/work-source.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { CAUGHT_UP, createCatchUpMetrics, type CatchUpState } from './condition.js';
 import { decideForRun, type DueCatchUp } from './decide.js';
-import { createProber, PROBE_INTERVAL_MS, readNewSite, type Evidence, type Prober } from './evidence.js';
+import { probeStep, readNewSite, type Evidence } from './evidence.js';
 import { buildCatchUp, createCatchUp } from './executions.js';
+import { createProber, PROBE_INTERVAL_MS, type Prober } from './prober.js';
 import { findRecovery, type Recovery } from './recovery.js';
 import { listSteps, type Step } from './steps.js';
 import type { HolderDeps } from '../lock/opposite-release.js';
 
 type Deps = ReadBackDeps & HolderDeps & Pick<DrDeps, 'events' | 'journal' | 'writer'>;
+type ControllerDeps = Deps & { probe: Prober; takeTurn: () => boolean };
 
+/** A site returns for all its applications at once. Their reads of the new site would time out together, and leave it running. */
+const MAX_CATCH_UPS = 16;
 const BUSY_POLL_MS = 1000;
 const HELD_POLL_MS = 60_000;
 /** After this time, the team may have moved back, so a new site that recovers no longer stops the old one. */
@@ -38,7 +44,10 @@ export function createCatchUpController(
   { gate, metrics }: Pick<Services, 'gate' | 'metrics'>,
   base: Deps,
 ): Controller {
-  const deps = { ...base, probe: createProber(base) };
+  let enqueue: (key: string) => void = () => undefined;
+  const turns = createEvaluationSlots(MAX_CATCH_UPS, (key) => enqueue(key));
+  const probe = createProber((step, interval) => probeStep(base, step, interval));
+  const deps = { ...base, probe };
   const { plans, executions, graph } = deps.caches;
   createCatchUpMetrics(metrics.registry, () => plans.list());
   const keysOf = (candidates: readonly DRPlan[]): string[] =>
@@ -57,10 +66,20 @@ export function createCatchUpController(
     reconciler: {
       async reconcile(key) {
         const plan = getCachedObject(plans, key);
-        if (plan === undefined) return undefined;
-        return gate.closed() === undefined ? reconcilePlan(deps, plan) : PROBE_INTERVAL_MS;
+        let isInLine = false;
+        const takeTurn = (): boolean => !(isInLine = !turns.acquire(key));
+        try {
+          if (plan === undefined) return undefined;
+          return gate.closed() === undefined
+            ? await reconcilePlan({ ...deps, takeTurn }, plan)
+            : PROBE_INTERVAL_MS;
+        } finally {
+          const isCatchingUp = plan && findOwnRecovery(deps, plan)?.open.some(isAutomaticCatchUp);
+          if (!isInLine && isCatchingUp !== true) turns.release(key);
+        }
       },
       watches: [
+        { connect: (queue) => void (enqueue = (key) => queue.add(key)) },
         enqueueOn(plans, ({ object }) => keysOf([object])),
         enqueueOn(executions, ({ object }) => {
           const plan = isOpenRun(object) ? undefined : findOutermostPlan(object);
@@ -88,7 +107,7 @@ function isBusy({ caches: { plans } }: Deps, { root, owing, open }: Recovery): b
 }
 
 /** @returns the requeue delay in milliseconds */
-async function reconcilePlan(deps: Deps & { probe: Prober }, plan: DRPlan): Promise<number | undefined> {
+async function reconcilePlan(deps: ControllerDeps, plan: DRPlan): Promise<number | undefined> {
   const recovery = findOwnRecovery(deps, plan);
   if (recovery !== undefined && isBusy(deps, recovery)) return BUSY_POLL_MS;
   if (recovery?.owing[0] === undefined) {
@@ -111,7 +130,9 @@ async function reconcilePlan(deps: Deps & { probe: Prober }, plan: DRPlan): Prom
   const state = states.find(({ status }) => status === 'False') ?? states[0];
   if (state === undefined) return BUSY_POLL_MS;
   await recordState(deps, plan, state, { known, notBefore: endedAt });
-  if (states.every(({ reason }) => reason === 'CatchUpManual')) return undefined;
+  // A plan in line is enqueued when it has its turn.
+  if (states.every(({ reason }) => reason === 'CatchUpManual' || reason === 'WaitingForTurn'))
+    return undefined;
   return states.every(({ reason }) => reason === 'CatchUpHeld' || reason === 'CatchUpManual')
     ? HELD_POLL_MS
     : PROBE_INTERVAL_MS - (Date.now() % PROBE_INTERVAL_MS);
@@ -119,7 +140,7 @@ async function reconcilePlan(deps: Deps & { probe: Prober }, plan: DRPlan): Prom
 
 /** @returns nothing if the cache was out of date */
 async function catchUp(
-  deps: Deps & { probe: Prober },
+  deps: ControllerDeps,
   plan: DRPlan,
   recovery: Recovery,
   known: Condition | undefined,
@@ -138,6 +159,11 @@ async function catchUp(
     .filter((decision) => decision.kind === 'due')
     .filter((one, index, all) => all.findIndex((other) => planOf(other) === planOf(one)) === index);
   if (due[0] === undefined) return states;
+  // The minute of a doubt must not be spent in line.
+  if (known?.reason !== 'NewSiteNotProven' && !deps.takeTurn()) {
+    const message = `the old site answers again, and ${MAX_CATCH_UPS} other plans catch up first`;
+    return [{ status: 'Unknown', reason: 'WaitingForTurn', message }, ...states];
+  }
 
   const doubt = findDoubt(await readNewSite(deps, subjects, steps), due);
   if (doubt !== undefined) return [describeDoubt(doubt, due[0], known)];

@@ -5,8 +5,8 @@ import type { Reading } from '../../../api/plan/read-back/types.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { ReadBackDeps } from '../read-back/request.js';
 import type { CatchUpState } from './condition.js';
-import type { Prober } from './evidence.js';
 import { buildCatchUp, findNextAttempt, findRefusal } from './executions.js';
+import type { Prober } from './prober.js';
 import {
   canProbe,
   findHeldWriteBefore,

@@ -5,30 +5,21 @@ import { readBack, repeatChecks, type ReadBackDeps, type Subject } from '../read
 import { withOtherRuns } from '../read-back/subjects.js';
 import { canRepeat, listChecks, listUnreadChanges, wasCaughtUp, type Step } from './steps.js';
 
-export const PROBE_INTERVAL_MS = 15_000;
 const LIMIT_MS = 10_000;
 const MAX_NAMED = 3;
 
-/** A reading that holds names the cluster that has answered. Any other has the cause of the silence. */
-export type Prober = (step: Step) => Promise<Reading | undefined>;
-
-/** All steps and plans with the same address share one probe in each interval. */
-export function createProber(deps: ReadBackDeps): Prober {
-  const probes = new Map<string | undefined, ReturnType<Prober>>();
-  let current = 0;
-  return ({ address, run, source }) => {
-    const interval = Math.floor(Date.now() / PROBE_INTERVAL_MS);
-    if (interval !== current) probes.clear();
-    current = interval;
-    const occasion = `catch-up ${source.at} ${interval}`;
-    const probe =
-      probes.get(address) ??
-      repeatChecks(deps, { subjects: [{ execution: run }], occasion, limitMs: LIMIT_MS }, [
-        { ...source, isProbe: true },
-      ]).then(({ listed }) => listed[0]);
-    probes.set(address, probe);
-    return probe;
+/** Replicas that probe in the same interval share one workflow. */
+export async function probeStep(
+  deps: ReadBackDeps,
+  { run, source }: Step,
+  interval: number,
+): Promise<Reading | undefined> {
+  const request = {
+    subjects: [{ execution: run }],
+    occasion: `catch-up ${source.at} ${interval}`,
+    limitMs: LIMIT_MS,
   };
+  return (await repeatChecks(deps, request, [{ ...source, isProbe: true }])).listed[0];
 }
 
 export type Evidence =

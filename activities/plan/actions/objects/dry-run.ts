@@ -161,8 +161,8 @@ async function trySubresource(task: SubresourceTask, options: DryRunOptions): Pr
   const { kube, signal } = options;
   const { subresource } = task;
   const key = keyOf(task.object);
-  // Read first, because the action needs permission to record the prior state.
-  const current = await kube.get(key, { signal });
+  // Read first, because the action needs permission to record the prior state. A Workloads action has that from its list.
+  const current = task.selected?.replicas === undefined ? await kube.get(key, { signal }) : undefined;
   if (current !== undefined) await readSubresourcePart(kube, key, { subresource, signal }, current);
   const written = await writeSubresource(kube, task, writeOptions(task, options));
   if (written.kind === 'failed')

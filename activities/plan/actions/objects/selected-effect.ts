@@ -92,8 +92,11 @@ async function writePart(
   attempt: Attempt,
   execute: Execute,
 ): Promise<ObjectEffect | undefined> {
+  // A Workloads action has just listed the object, so that version is usually still current.
+  const listed =
+    task.selected.replicas === undefined || task.onlyIfStopped === true ? [] : [task.selected.object];
   return retryOnConflict(async () => {
-    const current = await readSelected(task, attempt);
+    const current = listed.pop() ?? (await readSelected(task, attempt));
     if (current === undefined) return undefined;
     const object = withResourceVersion(task.object, current.metadata.resourceVersion);
     return write({ ...task, object }, attempt, execute);
