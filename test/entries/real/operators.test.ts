@@ -56,7 +56,7 @@ async function startShop() {
   ];
   const rclone = join(await ensureCondaPackage('rclone'), 'bin/rclone');
   await nodes['site-b'].users.admin.shell(
-    `setsid ${rclone} serve restic --addr ${REPOSITORY} repository > /var/log/rclone.log 2>&1 &`,
+    `setsid ${rclone} serve restic --addr ${REPOSITORY} repository > /var/log/rclone.log 2>&1 & echo $! > /run/rclone.pid`,
   );
   assignAddresses(both, app);
   const addToGit = await deliver(both, app);
@@ -204,6 +204,11 @@ describe.skipIf(OPERATORS_DIR === undefined)('the real operators [O13.12]', () =
       await shop.finish(rejoin);
       await shop.awaitReady('site-a');
       expect(await move('site-a')).toEqual(lost);
+
+      await shop.awaitReady('site-b');
+      const stopped = await nodes['site-b'].users.admin.shell('kill $(cat /run/rclone.pid)');
+      expect(stopped.code, stopped.err).toBe(0);
+      expect((await move('site-b', '--run-mode', 'Emergency'))['db-a']).toEqual(lost['db-a']);
     },
   );
 });
