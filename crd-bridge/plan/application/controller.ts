@@ -1,4 +1,5 @@
 /** The controller of DRApplications. It starts no run: a move is an ordinary execution of one of the two plans. */
+import { LRUCache } from 'lru-cache';
 import type { Registry } from 'prom-client';
 import { describeProblems, errorsOf } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
@@ -57,19 +58,21 @@ export function createApplicationController(
   });
 }
 
-/** Keyed by the spec's identity, which the cache keeps until the object changes. */
-const checkedSpecs = new WeakMap<DRApplication['spec'], Refusal | undefined>();
+/** By UID and generation. Each write of the status brings the same spec again. */
+const checkedSpecs = new LRUCache<string, { refusal: Refusal | undefined }, DRApplication>({
+  max: 10_000,
+  memoMethod(_key, _stale, { context }) {
+    const errors = errorsOf(validateApplication(context));
+    return {
+      refusal: errors.length === 0 ? undefined : { reason: 'InvalidSpec', message: describeProblems(errors) },
+    };
+  },
+});
 
-function checkSpec(application: DRApplication): Refusal | undefined {
-  if (!checkedSpecs.has(application.spec)) {
-    const errors = errorsOf(validateApplication(application));
-    checkedSpecs.set(
-      application.spec,
-      errors.length === 0 ? undefined : { reason: 'InvalidSpec', message: describeProblems(errors) },
-    );
-  }
-  return checkedSpecs.get(application.spec);
-}
+const checkSpec = (application: DRApplication): Refusal | undefined =>
+  checkedSpecs.memo(`${application.metadata.uid}/${application.metadata.generation}`, {
+    context: application,
+  }).refusal;
 
 /** @returns undefined if the application has been deleted, or has another spec than the one that was written to its plans */
 async function writeVerdict(

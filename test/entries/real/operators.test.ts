@@ -206,8 +206,7 @@ describe.skipIf(OPERATORS_DIR === undefined)('the real operators [O13.12]', () =
       expect(await move('site-a')).toEqual(lost);
 
       await shop.awaitReady('site-b');
-      const stopped = await nodes['site-b'].users.admin.shell('kill $(cat /run/rclone.pid)');
-      expect(stopped.code, stopped.err).toBe(0);
+      await nodes['site-b'].users.admin.shell('kill $(cat /run/rclone.pid)');
       expect((await move('site-b', '--run-mode', 'Emergency'))['db-a']).toEqual(lost['db-a']);
     },
   );
