@@ -17,7 +17,7 @@ async function startCluster() {
     else response.writeHead(404).end('404 page not found');
   });
   await new Promise((resolve) => void server.listen(0, '127.0.0.1', resolve));
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   const groups = new Map();
   const connect = (authorization = 'good') =>
     createEndpointClient(

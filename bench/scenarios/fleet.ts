@@ -12,6 +12,7 @@ import { watchObjects } from '../lib/object-watch.js';
 import { timeProgressStep, withProgressStep } from '../lib/progress.js';
 
 const GROWTH = 10;
+const SILENT_CASES = 2;
 
 export const fleetScenario: Scenario = {
   name: 'fleet',
@@ -34,7 +35,7 @@ export const fleetScenario: Scenario = {
     for (let [bench, count] = [first, first.size('fewest')]; count <= first.size('most'); count *= GROWTH) {
       if (figures.length > 0) bench = await bench.withFreshSystem();
       const fleet = await deployFleet(bench, count, bench.size('workloads'));
-      const own = await measureFleet(bench, fleet).finally(() => fleet.close());
+      const own = await withClosing(fleet, measureFleet(bench, fleet));
       const growth = ['silent', 'silent CPU per move'].flatMap((name) => {
         const [now, before] = [
           findFigureValue(own, name),
@@ -50,6 +51,14 @@ export const fleetScenario: Scenario = {
   },
 };
 
+async function withClosing<T>(resource: { close(): Promise<void> }, work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } finally {
+    await resource.close();
+  }
+}
+
 async function measureFleet(bench: Bench, fleet: Fleet): Promise<Figure[]> {
   const figures: Figure[] = [];
   // A large fleet takes an hour, so its figures are shown as they come.
@@ -59,14 +68,12 @@ async function measureFleet(bench: Bench, fleet: Fleet): Promise<Figure[]> {
       bench.progress.print(`  ${name}: ${Number(value.toPrecision(3))} ${unit}`);
   };
   const floor = await measureKubectl(bench, fleet);
-  keep([
-    costFigure('kubectl starts', floor.start, 's'),
-    costFigure('kubectl stops and starts', floor.move, 's'),
-  ]);
+  keep([costFigure('kubectl starts', floor.start, 's')]);
+  if (floor.move !== undefined) keep([costFigure('kubectl stops and starts', floor.move, 's')]);
   keep(await protect(bench, fleet));
   keep(await measureIdle(bench, fleet));
 
-  const move = async (options: FleetMove, floorSeconds: number): Promise<void> => {
+  const move = async (options: FleetMove, floorSeconds = Number.NaN): Promise<void> => {
     const own = await measureFleetMove(bench, fleet, options);
     keep([
       ...own,
@@ -104,12 +111,14 @@ async function measureFleet(bench: Bench, fleet: Fleet): Promise<Figure[]> {
   return figures;
 }
 
-/** Leaves the applications running at site A. */
-async function measureKubectl(bench: Bench, fleet: Fleet): Promise<{ start: number; move: number }> {
+/** Leaves the applications running at site A. Only the cases from a live site need the time of a whole move. */
+async function measureKubectl(bench: Bench, fleet: Fleet): Promise<{ start: number; move?: number }> {
+  const first = bench.size('cases') > SILENT_CASES ? 'site-b' : 'site-a';
   const start = await timeProgressStep(bench.progress, 'starting with kubectl', async () => {
-    await fleet.scaleWithKubectl(['site-b', 1]);
-    await fleet.awaitReplicas('site-b', 1);
+    await fleet.scaleWithKubectl([first, 1]);
+    await fleet.awaitReplicas(first, 1);
   });
+  if (first === 'site-a') return { start };
   const move = await timeProgressStep(bench.progress, 'moving with kubectl', async () => {
     await fleet.scaleWithKubectl(['site-b', 0], ['site-a', 1]);
     await Promise.all([fleet.awaitReplicas('site-b', 0), fleet.awaitReplicas('site-a', 1)]);
@@ -156,8 +165,11 @@ async function awaitChecks({ system, progress }: Bench, fleet: Fleet, site: Site
     fleet.applications.map((name) => watch.until(name, (one) => verdictOf(one) !== 'Unknown')),
   );
   const seconds = await timeProgressStep(progress, `checking the applications at ${site}`, () =>
-    withBenchTimeout(fleet.limitMs, () => 'the checks did not end', all),
-  ).finally(() => watch.close());
+    withClosing(
+      watch,
+      withBenchTimeout(fleet.limitMs, () => 'the checks did not end', all),
+    ),
+  );
   const unready = (await all).filter(({ object }) => verdictOf(object) !== 'True');
   return [costFigure('until checked', seconds, 's'), costFigure('not ready', unready.length, '')];
 }

@@ -29,7 +29,7 @@ export function createProber(send: (step: Step, interval: number) => ReturnType<
   return async (step) => {
     const interval = Math.floor(Date.now() / PROBE_INTERVAL_MS);
     if (interval !== current) {
-      [current, askedBefore, asked] = [interval, asked, new Map()];
+      [current, askedBefore, asked] = [interval, asked, new Map<string, Step[]>()];
       probes.clear();
       samples.clear();
     }
