@@ -4,6 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import type { KubeObject, TypedObject } from '../../kube/object.js';
@@ -11,8 +12,8 @@ import { SITE_NAMES } from '../../local/sites/names.js';
 import { forEachWithLimit } from '../../runtime/concurrency.js';
 import type { Bench } from './bench.js';
 import { installCommands, type CommandUsage } from './command.js';
-import { withBenchTimeout } from './load.js';
-import { watchObjects, type ObjectWatch } from './object-watch.js';
+import { withBenchTimeout, withClosing } from './load.js';
+import { watchObjects } from './object-watch.js';
 import { withProgressStep } from './progress.js';
 
 export type SiteName = (typeof SITE_NAMES)[number];
@@ -58,10 +59,10 @@ export async function deployFleet({ system, progress }: Bench, count: number, ea
   const listWorkloads = (application: string): string[] =>
     Array.from({ length: each }, (_, index) => `${application}-${index}`);
   const limitMs = 300_000 + count * 20_000;
-  const watches = new Map<SiteName, ObjectWatch<Deployment>>();
+  const connect = (context: SiteName): KubeClient =>
+    createKubeClient(loadKubeConfig({ file: kubeconfig, context }));
   for (const context of SITE_NAMES) {
-    const kube = createKubeClient(loadKubeConfig({ file: kubeconfig, context }));
-    watches.set(context, await watchObjects<Deployment>(kube, DEPLOYMENT, undefined));
+    const kube = connect(context);
     await withProgressStep(progress, `deploying ${count} applications to ${context}`, () =>
       forEachWithLimit(applications, PARALLEL, async (name) => {
         const metadata = { name, labels: { [FLEET_LABEL]: '' } };
@@ -96,17 +97,16 @@ export async function deployFleet({ system, progress }: Bench, count: number, ea
     async awaitReplicas(site, replicas) {
       const hasThem = ({ status }: Deployment): boolean =>
         (status?.replicas ?? 0) === replicas && (status?.readyReplicas ?? 0) === replicas;
-      const all = applications
-        .flatMap(listWorkloads)
-        .flatMap((name) => watches.get(site)?.until(name, hasThem) ?? []);
-      await withBenchTimeout(
-        limitMs,
-        () => `the workloads of ${site} did not reach ${replicas}`,
-        Promise.all(all),
+      // A watch that stayed open would break while its site is silent.
+      const watch = await watchObjects<Deployment>(connect(site), DEPLOYMENT, undefined);
+      const all = Promise.all(applications.flatMap(listWorkloads).map((name) => watch.until(name, hasThem)));
+      await withClosing(
+        watch,
+        withBenchTimeout(limitMs, () => `the workloads of ${site} did not reach ${replicas}`, all),
       );
     },
     async close() {
-      await Promise.all([...watches.values(), commands].map((one) => one.close()));
+      await commands.close();
       await rm(folder, { recursive: true });
     },
   };

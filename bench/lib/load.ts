@@ -218,3 +218,11 @@ export const latencies = (ended: readonly EndedRun[]): number[] =>
 /** Returns the seconds from the first creation until the last run finished. */
 export const wallSeconds = (ended: readonly EndedRun[], begun: number): number =>
   (Math.max(...ended.map(({ endedAt }) => endedAt)) - begun) / 1000;
+
+export async function withClosing<T>(resource: { close(): Promise<void> }, work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } finally {
+    await resource.close();
+  }
+}

@@ -6,7 +6,7 @@ import type { Bench, Scenario } from '../lib/bench.js';
 import { costFigure, findFigureValue, type Figure } from '../lib/figures.js';
 import { deployFleet, FLEET_LABEL, type Fleet, type SiteName } from '../lib/fleet.js';
 import { measureFleetMove, type FleetMove } from '../lib/fleet-move.js';
-import { withBenchTimeout } from '../lib/load.js';
+import { withBenchTimeout, withClosing } from '../lib/load.js';
 import { measureCosts } from '../lib/measure.js';
 import { watchObjects } from '../lib/object-watch.js';
 import { timeProgressStep, withProgressStep } from '../lib/progress.js';
@@ -50,14 +50,6 @@ export const fleetScenario: Scenario = {
     return figures;
   },
 };
-
-async function withClosing<T>(resource: { close(): Promise<void> }, work: Promise<T>): Promise<T> {
-  try {
-    return await work;
-  } finally {
-    await resource.close();
-  }
-}
 
 async function measureFleet(bench: Bench, fleet: Fleet): Promise<Figure[]> {
   const figures: Figure[] = [];
