@@ -50,6 +50,10 @@ export const runsWholeApplication = ({ status }: Pick<DRApplication, 'status'>, 
 export const findRestartedSite = ({ status }: DRApplication): string | undefined =>
   status?.move?.restarted === true ? status.move.stopped : undefined;
 
+/** The consent to a move that may lose the data of one entry. */
+export const formatDataRisk = (plan: string, entry: string): string =>
+  formatRisk('PlanNotReady', `${plan}/data/${entry}`);
+
 /** The consent to go on with a move although its old site has run again. */
 export const formatRestartRisk = (plan: string): string => formatRisk('PlanNotReady', `${plan}/stop`);
 

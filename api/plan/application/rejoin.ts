@@ -1,8 +1,8 @@
 /** When a site may give up its data for that of the other (O13.12). Pure, and loads no schema. */
-import { formatRisk, type Risk } from '../consent.js';
+import type { Risk } from '../consent.js';
 import type { PlanRefusal } from '../reasons.js';
 import type { DRPlan, DRPlanExecutionSpec, ExecutionRecord } from '../types.js';
-import { findOtherSite, movePlanName, rejoinPlanName } from './moves.js';
+import { findOtherSite, formatDataRisk, movePlanName, rejoinPlanName } from './moves.js';
 import type { DRApplication } from './schema.js';
 
 /** No consent lifts these refusals, because each may be about the only copy of the newest data. */
@@ -66,7 +66,7 @@ export function listUnjoinedRisks(
         entry.rejoinRef !== undefined && !isLater(ages.find((age) => age.name === entry.name)?.lastSync),
     )
     .map((entry) => ({
-      entry: formatRisk('PlanNotReady', `${movePlanName(name, to)}/data/${entry.name}`),
+      entry: formatDataRisk(movePlanName(name, to), entry.name),
       refusal: `${to} has not rejoined since "${left.name}" left it, so it lacks all that ${from} has written; if ${from} answers, first run plan "${rejoin}"`,
     }));
 }

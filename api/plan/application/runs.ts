@@ -1,6 +1,6 @@
 /** What the runs of an application's plans mean for its status (O13.6). The functions are pure. */
 import { isTerminalExecution } from '../../core/phase.js';
-import { formatRisk, type Risk } from '../consent.js';
+import type { Risk } from '../consent.js';
 import { listOpenAttempts } from '../effects/attempts.js';
 import { isSkipAllRevert } from '../effects/skip-all.js';
 import { isCatchUp } from '../runs/owed-steps.js';
@@ -13,6 +13,7 @@ import {
   findDestination,
   findOtherSite,
   findRestartedSite,
+  formatDataRisk,
   formatRestartRisk,
   isOvertaken,
 } from './moves.js';
@@ -55,7 +56,7 @@ export function listOverwriteRisks(application: DRApplication, plan: DRPlan, to:
   return (spec.data ?? [])
     .filter(({ workflowRef }) => workflowRef !== undefined)
     .map(({ name }) => ({
-      entry: formatRisk('PlanNotReady', `${plan.metadata.name}/data/${name}`),
+      entry: formatDataRisk(plan.metadata.name, name),
       refusal,
     }));
 }

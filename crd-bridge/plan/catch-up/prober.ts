@@ -36,7 +36,9 @@ export function createProber(send: (step: Step, interval: number) => ReturnType<
     const { kind, name } = step.status.unreachable ?? {};
     if (kind !== 'Cluster') return probe(step);
     const cluster = JSON.stringify([step.action.site?.name, name]);
-    asked.set(cluster, [...(asked.get(cluster) ?? []), step]);
+    const askers = asked.get(cluster) ?? [];
+    askers.push(step);
+    asked.set(cluster, askers);
     // A random one, so that no account whose own login hangs hides the cluster's return from the others.
     const candidates = askedBefore.get(cluster) ?? [];
     const sample =
