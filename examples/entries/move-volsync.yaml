@@ -6,7 +6,7 @@
 #   older by the time that VolSync needs to create that.
 # - With rsyncTLS, the age is that of the transfer before the last, because a destination sees only when a transfer ends.
 # - If the old site or the repository is lost during a transfer into the claim itself, the claim has files from two points in time.
-# - After eight failed restores, VolSync no longer shows what the claim has. An Emergency run then starts on it, with an unknown age.
+# - After eight failed restores, VolSync no longer shows what the claim has. An Emergency run then stops at restore-is-not-empty.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: move-volsync }
@@ -273,17 +273,18 @@ spec:
           outputs.final.values.log.contains("snapshot " +
             object.status.latestMoverStatus.logs.split("restoring snapshot ")[1].split(" ")[0] + " saved") ?
             "" : params.to + " has not restored the final backup; check that both sites use one repository"
-    # VolSync reports success for a restore from an empty or a wrong repository.
+    # VolSync reports success for a restore from an empty or a wrong repository, so only its log proves that the claim has data.
+    # To start on the claim without that proof, continue the run and skip this step.
     - name: restore-is-not-empty
       type: Wait
       when: *pulls
       target: *to
-      timeout: 10s
+      timeout: 20s
       wait:
         for: *destination
         condition: >-
-          has(object.status.lastSyncTime) && (object.status.latestMoverStatus.result == "Failed" ||
-          object.status.latestMoverStatus.logs.contains("restoring snapshot "))
+          outputs.destination.values.lastSync != "" || object.status.latestMoverStatus.result == "Successful" &&
+          object.status.latestMoverStatus.logs.contains("restoring snapshot ")
         failWhen: object.status.latestMoverStatus.logs.contains("No eligible snapshots")
     - name: park
       type: KubernetesResource

@@ -55,10 +55,20 @@ describe('the shipped entries [O12.19] [O13.12]', { timeout: 1_200_000 }, () => 
     await shop.expectReady('site-b', /ready: True[^]*oldest data at site-b, uploads, was [\d.]+m?s old/);
   });
 
-  it('fail an Emergency run whose restore finds no backup, and start nothing', async () => {
+  it.each([
+    ['finds no backup', false],
+    ['has found no backup, and failed since', true],
+  ])('fail an Emergency run whose restore %s, and start nothing', async (_, hasFailed) => {
     const shop = await deployApplication({ volume: pull('another') });
     await shop.protect();
     await shop.expectReady('site-b', 'uploads found no backup');
+    if (hasFailed) {
+      await failMover(shop.both[1], DESTINATION, shop.app, 'uploads');
+      const destination = await sites.b.get({ ...DESTINATION, namespace: shop.app, name: 'uploads' });
+      await report(sites.b, destination, {
+        latestMoverStatus: { result: 'Failed', logs: 'Fatal: wrong password' },
+      });
+    }
     const { status } = await shop.stack.ended(await shop.start('to-site-b', ...EMERGENCY));
     expect(status).toMatchObject({
       phase: 'Failed',
@@ -75,10 +85,6 @@ describe('the shipped entries [O12.19] [O13.12]', { timeout: 1_200_000 }, () => 
     await shop.expectReady('site-b', 'the restores of uploads fail');
     await failMover(shop.both[0], SOURCE, shop.app, 'uploads');
     await shop.expectReady('site-b', 'the backups of uploads fail');
-    const destination = await sites.b.get({ ...DESTINATION, namespace: shop.app, name: 'uploads' });
-    await report(sites.b, destination, {
-      latestMoverStatus: { result: 'Failed', logs: 'Fatal: wrong password' },
-    });
     await shop.move('site-b', ...EMERGENCY);
     expect([shop.files['site-b/uploads'], (await shop.readStates())[1]]).toEqual([['first'], { web: 1 }]);
   });

@@ -1,5 +1,5 @@
 /** The entries of an application, as its plans and surveys use them. The functions are pure. */
-import { groupDnsEntries, listSwitchedHosts } from './hosts.js';
+import { delayDnsProofs, groupDnsEntries, listSwitchedHosts } from './hosts.js';
 import type { DataEntry, DRApplicationSpec, TrafficEntry } from './schema.js';
 
 export type Entry = TrafficEntry & Partial<DataEntry>;
@@ -36,7 +36,7 @@ export const listStepEntries = ({
   traffic = DEFAULT_TRAFFIC,
 }: DRApplicationSpec): Record<'data' | 'traffic', Entry[]> => ({
   data: data.filter(({ disposable }) => disposable !== true),
-  traffic,
+  traffic: delayDnsProofs(traffic),
 });
 
 /** Whether a person must answer for an entry or for a rejoin. */

@@ -1,6 +1,6 @@
 /** The host names that users ask for, and those that an application's entries switch (O13.4). The functions are pure. */
 import { DNS_ANNOTATION_PREFIXES } from '../gitops.js';
-import type { DRApplicationSpec } from './schema.js';
+import type { DRApplicationSpec, TrafficEntry } from './schema.js';
 
 interface EntryPoint {
   metadata: { annotations?: Record<string, string> | undefined };
@@ -53,17 +53,35 @@ export function listSwitchedHosts({
   return isByName ? [...new Set(params.map(({ value = '' }) => withoutRoot(String(value))))] : undefined;
 }
 
+const isDnsSwitch = ({ workflowRef }: TrafficEntry): boolean =>
+  workflowRef?.name.startsWith('external-dns-') === true;
+
+/**
+ * Puts the proofs of adjacent names after all their switches. The names then share one interval of external-dns, and one that
+ * fails its proof holds up no other.
+ */
+export function delayDnsProofs(traffic: readonly TrafficEntry[]): TrafficEntry[] {
+  const ordered: TrafficEntry[] = [];
+  const proofs: TrafficEntry[] = [];
+  for (const entry of traffic) {
+    if (entry.workflowRef?.name === DNS_PROOF) proofs.push(entry);
+    else ordered.push(...(isDnsSwitch(entry) ? [] : proofs.splice(0)), entry);
+  }
+  return [...ordered, ...proofs];
+}
+
 /** The entries of each name that external-dns publishes, as `init` writes them: its switches, and then their proof. */
 export function groupDnsEntries({
   traffic = [],
 }: Pick<DRApplicationSpec, 'traffic'>): Record<string, string[]> {
   const groups: [host: string, entries: string[]][] = [];
   let switches: string[] = [];
-  for (const { name, workflowRef, params } of traffic) {
+  for (const entry of traffic) {
+    const { name, workflowRef, params } = entry;
     const host = params?.find((one) => one.name === HOST_PARAMETER)?.value;
     if (workflowRef?.name === DNS_PROOF && host !== undefined && switches.length > 0)
       groups.push([withoutRoot(String(host)), [...switches, name]]);
-    switches = workflowRef?.name.startsWith('external-dns-') === true ? [...switches, name] : [];
+    switches = isDnsSwitch(entry) ? [...switches, name] : [];
   }
   return Object.fromEntries(groups);
 }
