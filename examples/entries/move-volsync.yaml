@@ -183,7 +183,7 @@ spec:
         log: 'has(object.spec.restic) ? object.status.latestMoverStatus.logs : ""'
     - name: restore
       type: KubernetesResource
-      when: &pulls outputs.destination.values.receives && outputs.destination.values.pulls
+      when: outputs.destination.values.receives && outputs.destination.values.pulls
       target: *to
       resource:
         operation: Patch
@@ -277,14 +277,15 @@ spec:
     # To start on the claim without that proof, continue the run and skip this step.
     - name: restore-is-not-empty
       type: Wait
-      when: *pulls
+      when: >-
+        outputs.destination.values.receives && outputs.destination.values.pulls &&
+        (outputs.restored.phase == "Succeeded" || outputs.destination.values.lastSync == "")
       target: *to
       timeout: 20s
       wait:
         for: *destination
         condition: >-
-          outputs.destination.values.lastSync != "" || object.status.latestMoverStatus.result == "Successful" &&
-          object.status.latestMoverStatus.logs.contains("restoring snapshot ")
+          object.status.latestMoverStatus.result == "Successful" && object.status.latestMoverStatus.logs.contains("restoring snapshot ")
         failWhen: object.status.latestMoverStatus.logs.contains("No eligible snapshots")
     - name: park
       type: KubernetesResource
