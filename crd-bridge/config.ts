@@ -104,9 +104,9 @@ const RATE_LIMITS = group('Concurrency and rate limits', {
       'maximum number of started runs that no worker has picked up yet; further runs are queued and can be cancelled immediately',
     see: 'operate/configuration.md#start-limiter',
   }),
-  'mirror-rate': setting(count(), '25', {
+  'mirror-rate': setting(count(), '5', {
     description:
-      'target status updates per second for live runs beyond the first 30; with more runs, each reports less often, but at least every 5s',
+      'target status updates per second for live runs beyond the first 20; with more runs, each reports less often, but at least every 5s',
   }),
   'mirror-interval': setting(wait, '500ms', {
     description: 'minimum interval between status updates of a stage',

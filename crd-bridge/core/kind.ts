@@ -69,8 +69,11 @@ export interface PreparedRun {
 /** Whether an object may become a run. */
 export type StartDecision =
   | { kind: 'start'; prepared: PreparedRun }
-  /** Not yet. Reconcile again after a delay, or when a dependency changes. */
-  | { kind: 'wait'; ms: number }
+  /**
+   * Not yet. Reconcile again after a delay, or when a dependency changes. With `keepsTurn`, the run waits for something that
+   * would expire while it queued again.
+   */
+  | { kind: 'wait'; ms: number; keepsTurn?: true }
   /** Never. The kind has written the reason to the status. */
   | { kind: 'refused' };
 

@@ -25,7 +25,7 @@ import { MAX_ACTIONS } from '../../api/plan/snapshot/parts.js';
 import { MAX_SNAPSHOT_BYTES } from '../../api/plan/snapshot/snapshot.js';
 import { MAX_START_DEADLINE_SECONDS } from '../../api/plan/validate/execution.js';
 import { MAX_VALUE_CHARACTERS } from '../../shared/lookups/look-up-value.js';
-import { START_DEADLINE_SECONDS } from '../../crd-bridge/plan/start/checks.js';
+import { START_DEADLINE_SECONDS } from '../../api/core/start-deadline.js';
 import { MAX_INPUT_BYTES } from '../../crd-bridge/plan/start/work.js';
 import { MAX_STATUS_BYTES, MAX_STATUS_BYTES_WITH_OUTPUTS } from '../../crd-bridge/plan/status/size-guard.js';
 import {

@@ -106,8 +106,27 @@ describe('the start limiter', () => {
     vi.advanceTimersByTime(10_000);
     pickUp(late.slice(0, 10));
     expect(fill()).toHaveLength(0);
-    pickUp(late);
+    pickUp(late.slice(0, -1));
+    expect(fill()).toHaveLength(3);
+  });
+
+  it('begins the next burst with 40 slots', () => {
+    const { room: limiter } = setup(100);
+    const fill = filler(limiter);
+    const first = fill();
+    vi.advanceTimersByTime(10_000);
+    for (const uid of first) limiter.markPickedUp(uid);
     expect(fill()).toHaveLength(40);
+  });
+
+  it('does not count the time for which a run has kept its turn as lateness', () => {
+    const { room: limiter } = setup(100);
+    const fill = filler(limiter);
+    const first = fill();
+    vi.advanceTimersByTime(10_000);
+    for (const uid of first) limiter.acquire(uid, uid);
+    for (const uid of first) limiter.markPickedUp(uid);
+    expect(fill()).toHaveLength(80);
   });
 
   it('does not count the quiet period of a run as lateness', () => {

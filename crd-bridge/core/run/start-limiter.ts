@@ -12,11 +12,10 @@ export interface StartLimiterOptions {
   now?: () => number;
 }
 
-/**
- * The initial and minimum number of slots. A two-core worker starts this many runs in about three seconds, which is how
- * long a cancel then waits behind them.
- */
-const MIN_SLOTS = 40;
+/** A two-core worker starts this many runs in about three seconds, which is how long a cancel then waits behind them. */
+const FIRST_SLOTS = 40;
+/** A move costs far more after its start. With more slots, hundreds would be under way, and their steps would time out. */
+const MIN_SLOTS = 4;
 /** A run that is picked up within this time did not queue behind others. */
 const PROMPT_MS = 2000;
 const LATE_MS = 5000;
@@ -51,7 +50,8 @@ export function createStartLimiter(options: StartLimiterOptions): StartLimiter {
   const taken = new Map<string, { timer: NodeJS.Timeout; since: number }>();
   const waiting = new Map<string, string>();
   const minSlots = Math.min(MIN_SLOTS, options.maxSlots);
-  let slots = minSlots;
+  const firstSlots = Math.min(FIRST_SLOTS, options.maxSlots);
+  let slots = firstSlots;
   const isFull = (): boolean => taken.size >= slots / bridges();
 
   function take(uid: string): void {
@@ -75,11 +75,18 @@ export function createStartLimiter(options: StartLimiterOptions): StartLimiter {
       take(next);
       options.enqueue(key);
     }
+    // The burst is over.
+    if (taken.size === 0) slots = Math.max(slots, firstSlots);
   }
 
   return {
     acquire(uid, key) {
-      if (taken.has(uid)) return true;
+      const slot = taken.get(uid);
+      if (slot !== undefined) {
+        // Only the time from the last attempt to start says how busy the workers are.
+        slot.since = now() + quietMs();
+        return true;
+      }
       if (isFull()) {
         waiting.set(uid, key);
         return false;

@@ -118,7 +118,7 @@ async function begin<T extends Cacheable>(
     },
     async (span) => {
       const decision = await kind.prepareStart(object);
-      if (decision.kind !== 'start') limiter.release(object.metadata.uid ?? '');
+      if (decision.kind !== 'start' && !('keepsTurn' in decision)) limiter.release(object.metadata.uid ?? '');
       switch (decision.kind) {
         case 'wait':
           // The start may be retried many times. Trace only the attempt that starts the run.

@@ -126,11 +126,13 @@ export async function awaitMove(
       'PlanInvalid',
       `application "${known.metadata.name}" cannot update its plans: ${ready?.message}`,
     );
-  if (needsSurvey && !isSurveyFresh(application, execution, deps.kube.now()))
-    return holdExecutionAndRequeue(deps, POLL_MS, execution, {
+  if (needsSurvey && !isSurveyFresh(application, execution, deps.kube.now())) {
+    const decision = await holdExecutionAndRequeue(deps, POLL_MS, execution, {
       reason: WAITING_FOR_SURVEY,
       message: `the run starts once a worker has read both sites of application "${known.metadata.name}"`,
     });
+    return decision.kind === 'wait' ? { ...decision, keepsTurn: true } : decision;
+  }
   if (spec.continueExecutionRef !== undefined && move?.restarted === true) {
     const earlier = await readLiveExecution(
       deps.kube,

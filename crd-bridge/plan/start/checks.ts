@@ -5,6 +5,7 @@
 import { ANNOTATIONS, COPY_STAMP } from '../../../api/core/group.js';
 import { originalNameOf } from '../../../api/plan/runs/copy-name.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import { START_DEADLINE_SECONDS } from '../../../api/core/start-deadline.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import type { DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
 import { isGitOps, findRestoreKey, findGitOpsTrackingKey } from '../../../api/core/foreign-marks.js';
@@ -12,9 +13,6 @@ import { checkRequestTime, requestTooOld } from '../../core/admission/request-ti
 
 /** The reason for an execution that another controller started but did not finish. */
 export const ABANDONED_REASON = 'AbandonedByPreviousController';
-
-/** Default of `spec.startDeadlineSeconds`. */
-export const START_DEADLINE_SECONDS = 900;
 
 /** The latest time that a Date can represent. A later deadline means no deadline. */
 const MAX_DATE_MS = 8.64e15;

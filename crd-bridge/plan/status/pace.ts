@@ -6,7 +6,7 @@ import type { CachedExecution } from '../types.js';
 /** Maximum delay before a run's progress is written, regardless of the number of active runs. */
 const MAX_DELAY_MS = 5_000;
 /** Below this number of active runs, every change is mirrored immediately. */
-const UNTHROTTLED_RUNS = 30;
+const UNTHROTTLED_RUNS = 20;
 /**
  * Up to this number of active runs, a run reports its first change almost immediately, because a user may be watching.
  */
@@ -33,8 +33,9 @@ export function createMirrorPace(
   const live = new Set<string>();
   executions.onChange(({ kind, object }) => {
     const uid = object.metadata.uid ?? '';
-    const isLive =
-      kind === 'set' && object.status?.temporal !== undefined && !isTerminalExecution(object.status.phase);
+    // The first runs of a burst must know of those that queue behind them. A proposal may wait for hours.
+    const isProposal = object.status?.approval !== undefined && object.status.temporal === undefined;
+    const isLive = kind === 'set' && !isProposal && !isTerminalExecution(object.status?.phase);
     if (isLive) live.add(uid);
     else live.delete(uid);
   });

@@ -1,4 +1,5 @@
 /** Creates and finds a trigger's executions. Their names are deterministic, so no firing can create two. */
+import { groupDeadlineSeconds } from '../../../api/core/start-deadline.js';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
@@ -74,7 +75,7 @@ export async function createTriggeredExecutions(
   firing: FiringDetails & { key: string },
 ): Promise<Refusal[]> {
   const create = async (target: AllowedTarget): Promise<Refusal[]> => {
-    const execution = buildExecution(deps, trigger, { editor, target }, firing);
+    const execution = buildExecution(deps, trigger, { editor, target, runs: targets.length }, firing);
     const { name } = execution.metadata;
     try {
       deps.caches.executions.learn(
@@ -100,7 +101,7 @@ export async function createTriggeredExecutions(
 function buildExecution(
   { authority }: TriggerDeps,
   { metadata, spec }: DRTrigger,
-  { editor, target }: { editor: ActiveTrigger['editor']; target: AllowedTarget },
+  { editor, target, runs }: { editor: ActiveTrigger['editor']; target: AllowedTarget; runs: number },
   firing: FiringDetails & { key: string },
 ): KubeObject {
   const { namespace, planRef, prefix, account } = target;
@@ -119,7 +120,10 @@ function buildExecution(
         }),
       },
     },
-    spec: buildTriggeredSpec({ ...spec, planRef }, firing),
+    spec: {
+      ...buildTriggeredSpec({ ...spec, planRef }, firing),
+      startDeadlineSeconds: groupDeadlineSeconds(runs),
+    },
   };
 }
 

@@ -1,10 +1,10 @@
 /** Prevents a run from starting by accident, too late or twice. The checks use only the object itself (T1.3). */
 import type { Refusal } from '../../../api/core/refusal.js';
+import { START_DEADLINE_SECONDS } from '../../../api/core/start-deadline.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import { isGitOps, findRestoreKey, findGitOpsTrackingKey } from '../../../api/core/foreign-marks.js';
 import { checkRequestTime, requestTooOld } from '../../core/admission/request-time.js';
 
-const START_DEADLINE_SECONDS = 900;
 type RunToCheck = Pick<TerraformRun, 'metadata' | 'spec'>;
 
 /** Returns a refusal if the run must never start. */

@@ -1,3 +1,4 @@
+import { groupDeadlineSeconds } from '../../../../api/core/start-deadline.js';
 import { countOf } from '../../../../api/core/text.js';
 import type { Move } from '../../../../api/plan/application/next-move.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
@@ -29,7 +30,8 @@ export async function startMoves(
 ): Promise<number> {
   const { note, noteStyle } = context.terminal;
   const started = await sendForEach(context, wanted, async (move): Promise<Move> => {
-    const { subject, spec } = move;
+    const { subject } = move;
+    const spec = { ...move.spec, startDeadlineSeconds: groupDeadlineSeconds(wanted.length) };
     const { namespace = 'default' } = subject.metadata;
     // The outline of a continuation also arrives as warnings, and would fill the screen.
     const onWarning = (answer: string): void => {
