@@ -134,6 +134,23 @@ it('takes over the poll of a workflow, and signals one that cannot take a turn [
   expect([await begunAfter(29_000), signalled, await begunAfter(1010)]).toEqual([[], ['a1'], ['a0']]);
 });
 
+it('spreads the slow polls of a crowd out, but not a quick one [P11.4]', async () => {
+  const { addMany, begunAfter, running } = openHub();
+  addMany(100, { step: 'F5' });
+  for (let n = 0; n < 100; n += 1) {
+    await begunAfter(1);
+    running.get(`a${n}`).end({ pollMs: n === 99 ? 2000 : 30_000 });
+  }
+  expect(await begunAfter(2500)).toEqual(['a99']);
+  const polled = [];
+  for (let seconds = 0; seconds < 50; seconds += 1) {
+    const names = await begunAfter(1000);
+    for (const name of names) running.get(name).end({});
+    polled.push(...names);
+  }
+  expect(polled).toHaveLength(53);
+});
+
 it('spends no turn on a restore in progress until its poll is due [P11.6]', async () => {
   const { add, addMany, begunAfter, running, west } = openHub();
   addMany(12, { step: 'F5' });

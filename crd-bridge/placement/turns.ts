@@ -30,6 +30,11 @@ const UNANSWERED_MS = 1000;
 /** What has waited this long gets every fifth turn. */
 const PATIENCE = { ms: 120_000, every: 5 };
 const TICK_MS = 250;
+/**
+ * Polls of this length only back up the signals. They are spread out, because otherwise their cost would grow with both the
+ * number of moves and the time that these take.
+ */
+const SLOW_POLL = { fromMs: 30_000, apartMs: 1000 };
 
 export interface TurnDeps {
   caches: Pick<PlacementCaches, 'controls' | 'views' | 'works'>;
@@ -57,7 +62,7 @@ export function createPlacementTurns({ caches, runTurn }: TurnDeps): PlacementTu
   /** Since when each has waited, in order of arrival. */
   const waiting = new Map<string, number>();
   const running = new Map<string, Turn>();
-  const polls = new Map<string, NodeJS.Timeout>();
+  const polls = new Map<string, { timer: NodeJS.Timeout; ms: number }>();
   /** The generation of each object whose request has had its turn, until the workflow reports on it. */
   const admitted = new Map<string, number | undefined>();
   const send = { request: (_key: string): void => undefined, refresh: (_key: string): void => undefined };
@@ -78,9 +83,14 @@ export function createPlacementTurns({ caches, runTurn }: TurnDeps): PlacementTu
     if (waiting.size === 1 || running.size < MAX_TURNS) schedule(0);
   }
 
-  function poll(key: string): void {
-    polls.delete(key);
-    wake(key);
+  function schedulePoll(key: string, ms: number): void {
+    const poll = (): void => {
+      polls.delete(key);
+      wake(key);
+    };
+    // Those that wait for a lost cluster must not delay the report of a restore.
+    const ahead = ms < SLOW_POLL.fromMs ? [] : [...polls.values()].filter((other) => other.ms <= ms);
+    polls.set(key, { ms, timer: setTimeout(poll, Math.max(ms, ahead.length * SLOW_POLL.apartMs)).unref() });
   }
 
   function giveTurns(): void {
@@ -113,7 +123,7 @@ export function createPlacementTurns({ caches, runTurn }: TurnDeps): PlacementTu
     waiting.delete(key);
     // The poll reports the progress of a restore.
     if (polls.has(key) && isOnlyRestoring(caches, control)) return;
-    clearTimeout(polls.get(key));
+    clearTimeout(polls.get(key)?.timer);
     polls.delete(key);
     if (isRequest) admitted.set(key, control.metadata.generation);
     if (isCrowded) void takeTurn(control, isRequest);
@@ -132,8 +142,8 @@ export function createPlacementTurns({ caches, runTurn }: TurnDeps): PlacementTu
           setTimeout(resolve, PATIENCE.ms).unref();
           send.request(key);
         });
-      const { pollMs } = await runTurn(control, { refresh: !isRequest });
-      if (pollMs !== undefined) polls.set(key, setTimeout(() => poll(key), pollMs).unref());
+      const { pollMs } = await runTurn(control, { refresh: !isRequest, queued: waiting.size + polls.size });
+      if (pollMs !== undefined) schedulePoll(key, pollMs);
     } catch {
       // A signal is durable, and the workflow then polls by itself.
       send.refresh(key);

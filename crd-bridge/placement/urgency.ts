@@ -62,9 +62,12 @@ function classOf(control: DRPlacementControl): number {
   return isMoving(control) && !isPlaced ? 1 : 2;
 }
 
+/** The whole queue is sorted for each turn, while few of its objects have changed. */
+const ranks = new WeakMap<DRPlacementControl, readonly number[]>();
+
 /** Lower sorts first. Within a priority, what has begun is finished before more begins. */
-export const rankOf = (control: DRPlacementControl): readonly number[] => [
-  classOf(control),
-  -priorityOf(control),
-  Number(hasNewRequest(control)),
-];
+export function rankOf(control: DRPlacementControl): readonly number[] {
+  const rank = ranks.get(control) ?? [classOf(control), -priorityOf(control), Number(hasNewRequest(control))];
+  ranks.set(control, rank);
+  return rank;
+}

@@ -49,6 +49,8 @@ export const PLACEMENT_TURN_UPDATE = 'turn';
 export interface PlacementTurn {
   /** Whether to read the hub again. A turn that follows a new spec need not ask for that. */
   refresh: boolean;
+  /** How many placements wait for a turn or a poll. The next turn may come only after all of theirs. */
+  queued?: number;
 }
 
 export interface PlacementTurnEnd {

@@ -4,8 +4,11 @@ import { isObject } from '../../api/core/json.js';
 import type { Entity } from '../core/entity.js';
 import { PLACEMENT_TURN_UPDATE, type PlacementTurnEnd } from './contract.js';
 
-/** Covers a bridge that has forgotten the poll. */
-const FALLBACK_MS = 600_000;
+/**
+ * Covers a bridge that has forgotten the poll. It must outlast the bridge's queue, or all that wait there would go on at
+ * once, and then poll by themselves.
+ */
+const FALLBACK_MS = { least: 600_000, perQueued: 5000, mostForQueue: 6 * 3_600_000 };
 
 const turnUpdate = defineUpdate<PlacementTurnEnd, [unknown]>(PLACEMENT_TURN_UPDATE);
 
@@ -24,9 +27,12 @@ export function listenForTurns(
 ): PlacementTurns {
   let open = 0;
   let isIdle = false;
+  let queueMs = 0;
   let wait: PlacementTurnEnd | undefined;
   setHandler(turnUpdate, async (turn) => {
     if (isObject(turn) && turn.refresh === true) entity.refresh();
+    const queued = isObject(turn) && typeof turn.queued === 'number' ? Math.max(turn.queued, 0) : 0;
+    queueMs = Math.min(queued * FALLBACK_MS.perQueued, FALLBACK_MS.mostForQueue);
     open += 1;
     await CancellationScope.nonCancellable(() =>
       condition(() => isIdle || (wait !== undefined && !entity.hasNews())),
@@ -38,7 +44,7 @@ export function listenForTurns(
     beginWait(ms) {
       const isHandedOver = open > 0 && ms !== undefined;
       wait = isHandedOver ? { pollMs: ms } : {};
-      return isHandedOver ? Math.max(ms, FALLBACK_MS) : ms;
+      return isHandedOver ? Math.max(ms, FALLBACK_MS.least) + queueMs : ms;
     },
     endWait() {
       wait = undefined;
