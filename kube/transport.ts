@@ -6,11 +6,10 @@ import type { TraceRequest } from '../api/core/trace-context.js';
 import { abortable } from './abortable.js';
 import type { ChannelOptions, Channels } from './pods/channels.js';
 import { openChannels } from './pods/channels.js';
-import { redactEchoedValues } from './echo.js';
 import { KubeError } from './error.js';
-import type { StatusDetails } from './error.js';
 import { classifyKubeRequest } from './exchange.js';
 import type { KubeRequestObserver } from './exchange.js';
+import { innermostMessage, parseStatusError, UNKNOWN_PATH } from './response-errors.js';
 import { createServerClock } from './server-clock.js';
 import type { ServerClock } from './server-clock.js';
 
@@ -59,8 +58,6 @@ const READINESS_TIMEOUT_MS = 5000;
 const STARTUP_WINDOW_MS = 60_000;
 /** How long to remember that a server denies /readyz permanently, after it has done so for a minute. */
 const READYZ_DENIAL_TTL_MS = 600_000;
-/** The reason for a 404 that refers to a path and not to an object. */
-const UNKNOWN_PATH = 'UnknownPath';
 
 export interface Credentials {
   headers: Record<string, string>;
@@ -377,14 +374,6 @@ function throwIncomplete({ shown }: Connection, raw: RawRequest, error: unknown)
   );
 }
 
-/** Returns the innermost message of a network error, which undici wraps. */
-function innermostMessage(error: unknown): string {
-  if (error instanceof AggregateError && error.errors.length > 0) return innermostMessage(error.errors[0]);
-  if (error instanceof Error)
-    return error.cause instanceof Error ? innermostMessage(error.cause) : error.message;
-  return String(error);
-}
-
 async function toError(
   connection: Connection,
   response: Dispatcher.ResponseData,
@@ -394,37 +383,6 @@ async function toError(
   const text = await response.body.text().catch((error: unknown) => throwIncomplete(connection, raw, error));
   return parseStatusError(text, response, raw);
 }
-
-function parseStatusError(
-  text: string,
-  response: Pick<Dispatcher.ResponseData, 'statusCode' | 'headers'>,
-  raw: RawRequest,
-): KubeError {
-  let status: { message?: string; reason?: string; details?: StatusDetails } = {};
-  try {
-    status = JSON.parse(text) as typeof status;
-  } catch {
-    status = { message: text.slice(0, 500).trimEnd() };
-  }
-  const seconds = Number(response.headers['retry-after']);
-  const message = status.message || `${raw.method} ${raw.path} returned ${response.statusCode}`;
-  return new KubeError(redactEchoedValues(message), {
-    code: response.statusCode,
-    reason: status.reason || (response.statusCode === 404 ? UNKNOWN_PATH : `HTTP${response.statusCode}`),
-    ...(Number.isFinite(seconds) && { retryAfterMs: seconds * 1000 }),
-    ...(status.details !== undefined && { details: redactDetails(status.details) }),
-  });
-}
-
-const redactDetails = ({ causes, ...details }: StatusDetails): StatusDetails => ({
-  ...details,
-  ...(causes !== undefined && {
-    causes: causes.map(({ message, ...cause }) => ({
-      ...cause,
-      ...(message !== undefined && { message: redactEchoedValues(message) }),
-    })),
-  }),
-});
 
 /**
  * Serializes JSON with the same escaping as the API server. The server stores some fields byte for byte, such as a
