@@ -115,6 +115,7 @@ export const ALLOWED_IMPORTS = {
   'components/console': BASE,
   'components/console/web': [
     'api/core',
+    'api/plan/application/sites.ts',
     'api/plan/template/secret-names.ts',
     'api/plan/view/last-run-words.ts',
     'api/task-flow/holds.ts',

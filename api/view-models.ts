@@ -9,7 +9,7 @@ import { buildMigrationView, type MigrationViewOptions } from './migration/view-
 import { PLACEMENT_KIND_NAMES } from './placement/kind-names.js';
 import { buildPlacementView } from './placement/view-model.js';
 import { APPLICATION_KIND_NAME } from './plan/application/names.js';
-import { buildApplicationView } from './plan/application/view.js';
+import { buildApplicationView, type ApplicationViewOptions } from './plan/application/view.js';
 import { DR_KIND_NAMES } from './plan/kind-names.js';
 import { REPORT_KIND_NAME } from './plan/report/names.js';
 import { TRIGGER_KIND_NAME } from './plan/triggers/names.js';
@@ -23,7 +23,8 @@ import { buildTerraformRunView, buildWorkspaceView } from './terraform/view-mode
 export type { ViewedObject } from './core/view/conditions.js';
 export { isRescueKind, type DiscoveredFlowKind } from './task-flow/view-model.js';
 
-export interface ViewOptions extends RunViewOptions, PlanViewOptions, MigrationViewOptions, FlowViewOptions {
+export interface ViewOptions
+  extends RunViewOptions, PlanViewOptions, ApplicationViewOptions, MigrationViewOptions, FlowViewOptions {
   /** The API groups whose kinds are task flows. */
   flowGroups?: readonly string[] | undefined;
 }

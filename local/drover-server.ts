@@ -60,6 +60,8 @@ export function serverSpec(
       DROVER_KUBECONFIG: kubeconfig,
       DROVER_STORE_DIR: ownDatabase ? undefined : ephemeral ? storeEphemeral : store,
       DROVER_STORE_KEYS: keys,
+      // A user may sign in to the console with a token, which has the API server's audience.
+      DROVER_LOG_API_TOKENS: process.env.DROVER_LOG_API_TOKENS ?? 'true',
       DROVER_HOST: '127.0.0.1',
       DROVER_PORT: String(ports.server),
       DROVER_TLS_CERT: undefined,

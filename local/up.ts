@@ -41,6 +41,8 @@ import { openUserCluster, type UserCluster } from './user-cluster.js';
 import { SITE_NAMES } from './sites/names.js';
 import { startSites } from './sites/sites.js';
 
+const MAX_START_ATTEMPTS = 3;
+
 export const controlPlanePrograms = [
   'etcd',
   'kube-apiserver',
@@ -79,7 +81,7 @@ export async function up(options: UpOptions): Promise<UpResult> {
     await refuseDataLoss(paths, options);
     const undo = await prepareUndo(paths, options.progress);
     try {
-      const result = await startEnvironment(options, paths);
+      const result = await startOnFreePorts(options, paths);
       return { ...result, elapsedSeconds: Math.round((Date.now() - started) / 100) / 10 };
     } catch (error) {
       if (options.signal?.aborted === true) throw new UpInterrupted(await undo());
@@ -92,6 +94,23 @@ export async function up(options: UpOptions): Promise<UpResult> {
       throw error;
     }
   });
+}
+
+/** Another program can take a port between its choice and its use. The next attempt keeps what runs, and chooses another. */
+async function startOnFreePorts(options: UpOptions, paths: DataPaths): ReturnType<typeof startEnvironment> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await startEnvironment(options, paths);
+    } catch (error) {
+      // oxlint-disable-next-line decisions/messages -- only the log of the process has the cause
+      if (attempt === MAX_START_ATTEMPTS || !/address already in use/i.test(errorMessage(error))) throw error;
+      options.progress({
+        kind: 'notice',
+        subject: paths.root,
+        message: 'another program has taken a port; choosing a new one',
+      });
+    }
+  }
 }
 
 async function startEnvironment(

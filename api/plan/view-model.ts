@@ -14,6 +14,7 @@ import {
   describePreflight,
   describeRecoveryPoint,
 } from './view/facts.js';
+import { describeLead } from './view/lead.js';
 import { readRunAccount } from './view/new-execution.js';
 import { listRunOperations, type RunViewOptions } from './view/operations.js';
 import { buildRunParameterTable } from './view/parameters.js';
@@ -39,6 +40,7 @@ export function buildExecutionView(execution: DRPlanExecution, options: RunViewO
   const finishedBy = options.reverted?.status?.revertedBy?.name;
   return {
     phase,
+    lead: describeLead(execution, { steps, waits, problems }),
     tone: waits.length > 0 ? 'waiting' : toneOfRun(phase, problems),
     reason,
     message,

@@ -3,9 +3,15 @@ import type { ObjectAddress } from '../../api/core/console-path.js';
 import type { PatchOperation } from '../../api/core/documents/json-diff.js';
 import type { ViewClock, ViewFact, ViewInputs, ViewModel, ViewOperation } from '../../api/core/view/model.js';
 import type { Departure } from '../../api/placement/departure.js';
+import type { GroupRequest } from '../../api/plan/application/group-operations.js';
+import type { MoveStage } from '../../api/plan/application/progress.js';
+import type { ApplicationSummary } from '../../api/plan/application/sites.js';
 
 /** A write must have this header, which a form on another site cannot set (O10.11). */
 export const WRITE_HEADER = 'x-drover';
+
+/** The user whom the page shows, URL-encoded. Another tab may have signed in as someone else since (O10.2). */
+export const USER_HEADER = 'x-drover-user';
 
 export const SIGN_IN_METHODS = ['oidc', 'token', 'link'] as const;
 export type SignInMethod = (typeof SIGN_IN_METHODS)[number];
@@ -49,7 +55,7 @@ export interface AccessRules {
   isIncomplete: boolean;
 }
 
-/** Where a user may list executions. */
+/** Where a user may list runs of any system. */
 export interface NamespaceAccess {
   hasAll: boolean;
   /** Those that the console could find. The user may have access to others. */
@@ -99,6 +105,32 @@ export interface RunSummary {
 export interface RunsState {
   /** By UID. */
   rows: Record<string, RunSummary>;
+}
+
+export interface ApplicationsState {
+  /** By UID. */
+  rows: Record<string, ApplicationSummary>;
+}
+
+/** The move of one application away from a site. */
+export interface GroupRow {
+  name: string;
+  namespace: string;
+  stage: MoveStage;
+  /** The name of its execution. */
+  run?: string | undefined;
+  /** The old site still has to be stopped. */
+  owes?: boolean | undefined;
+  /** The stages in which it waits for an approval. That of a proposal is empty. */
+  approvals?: string[] | undefined;
+  /** The stage that is running. */
+  step?: string | undefined;
+  message?: string | undefined;
+}
+
+export interface GroupState {
+  /** By UID. */
+  rows: Record<string, GroupRow>;
 }
 
 /** Empty without continuous backup. */
@@ -176,6 +208,10 @@ export type JobLogGap =
 /** The state of each type of topic. */
 export interface TopicStates {
   list: ListState;
+  /** Without the objects that belong to an application. */
+  unowned: ListState;
+  applications: ApplicationsState;
+  group: GroupState;
   moves: MovesState;
   runs: RunsState;
   site: SiteState;
@@ -188,7 +224,7 @@ export interface TopicStates {
 
 export type TopicType = keyof TopicStates;
 
-/** The name is empty for `list`, `moves`, `runs` and `site`. */
+/** The name is empty for a topic about all objects of a kind, and for `group` it is that of a site. */
 export interface Topic<T extends TopicType = TopicType> extends ObjectAddress {
   type: T;
   /** For `job-log`, the position of the action. */
@@ -212,7 +248,7 @@ export type StreamMessage =
   /** `now` is the API server's time in Unix milliseconds. */
   | { type: 'ping'; now: number };
 
-export const PING_MS = 15_000;
+export const PING_MS = 5000;
 
 export interface OperationRequest {
   object: ObjectAddress & { uid: string };
@@ -238,4 +274,35 @@ export interface CheckResult {
 
 export interface OperationResult {
   created?: ObjectAddress | undefined;
+}
+
+/** Without a namespace, the applications of all. */
+export type GroupSelection = GroupRequest & {
+  namespace?: string | undefined;
+  application?: string | undefined;
+};
+
+/** What a request for a group would do to one application. */
+export interface GroupEntry {
+  name: string;
+  namespace: string;
+  text: string;
+  risks?: string[] | undefined;
+  /** Absent if the application is left out. */
+  key?: string | undefined;
+}
+
+/** Only the entries that still have one of these keys are sent. */
+export type GroupOrder = GroupSelection & { keys: string[]; nameSuffix: string; reason?: string | undefined };
+
+export interface GroupResult {
+  outcomes: {
+    name: string;
+    namespace: string;
+    created?: ObjectAddress;
+    warnings?: string[];
+    refusal?: string;
+  }[];
+  /** How many were not sent, because they have changed since the user saw them. */
+  changed: number;
 }

@@ -1,7 +1,8 @@
 /** Two clusters that each test reaches through relays of its own, so that concurrent tests can lose a site. */
 import { isTerminalExecution } from '../../api/core/phase.js';
 import { APPLICATION_TYPE } from '../../api/plan/application/names.js';
-import { judgeApplication, SURVEY_INTERVAL_MS } from '../../api/plan/application/ready.js';
+import { judgeApplication } from '../../api/plan/application/ready.js';
+import { SURVEY_INTERVAL_MS } from '../../api/plan/application/sites.js';
 import type { DRApplication } from '../../api/plan/application/schema.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import { createClient } from '../../client/api/index.js';

@@ -15,10 +15,10 @@ const MAX_NAMED_FIELDS = 3;
 const IGNORED: Comparison = { result: 'Ignored' };
 const HOLDS: Comparison = { result: 'Holds' };
 
-export const describeFields = (fields: readonly { field: string }[]): string =>
+export const describeFields = (fields: readonly { field: string }[], limit = MAX_NAMED_FIELDS): string =>
   formatTruncatedList(
     fields.map(({ field }) => field),
-    MAX_NAMED_FIELDS,
+    limit,
   );
 
 /** Each field counts for the last write that changed it. */

@@ -22,6 +22,9 @@ import type { LossCheck } from '../actions/objects/losses/check.js';
 import { listDrillClaimRisks } from '../actions/objects/drill-set-claims.js';
 import { readReplicas } from '../actions/objects/losses/stateful-set.js';
 
+/** A person decides by this list, so its limit only keeps the status small. */
+const MAX_FIELDS = 30;
+
 type Forecast = Comparison['undo'];
 
 /** The object as the undos of the later writes would leave it. */
@@ -106,12 +109,12 @@ function forecastRestore(write: WriteOf<'Changed'>, { live, restored, isDrill }:
   if (changed.length > 0 && !(isSameObject && action.resource?.onConflict === 'Overwrite'))
     return conflict(
       write,
-      `another client has changed ${describeFields(changed)}`,
+      `another client has changed ${describeFields(changed, MAX_FIELDS)}`,
       isSameObject || undefined,
     );
   return open.length === 0
     ? { forecast: 'Nothing', detail: 'it has its prior values' }
-    : { forecast: 'Restore', detail: describeFields(open) };
+    : { forecast: 'Restore', detail: describeFields(open, MAX_FIELDS) };
 }
 
 /** Corrects the forecast of a deletion or a restore by what the undo's check would find now. */

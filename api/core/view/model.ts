@@ -10,6 +10,8 @@ export interface ViewModel {
   phase: string;
   /** What a page shows in place of a phase that would mislead. */
   headline?: string | undefined;
+  /** One sentence on what is true now, and what to do next. */
+  lead?: string | undefined;
   tone: Tone;
   reason?: string | undefined;
   message?: string | undefined;
@@ -88,6 +90,8 @@ export interface ViewProblem {
   reason?: string | undefined;
   message: string;
   since?: string | undefined;
+  /** Text that fixes it and whose lines matter, such as YAML. */
+  listing?: string | undefined;
   /** The object that has the details. */
   link?: ViewLink | undefined;
 }

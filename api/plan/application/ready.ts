@@ -8,12 +8,11 @@ import type { DRPlan } from '../types.js';
 import { judgeSurveyedAge } from './data-age.js';
 import { findOtherSite, findSiteState, movePlanName, runsWholeApplication } from './moves.js';
 import type { DRApplication, SiteGap, SiteStatus } from './schema.js';
+import { isRecent } from './sites.js';
 import { INCOMPLETE_REASONS } from './survey.js';
 
 export type ReadyVerdict = Pick<Condition, 'status' | 'reason' | 'message'>;
 
-export const SURVEY_INTERVAL_MS = 5 * 60_000;
-export const SURVEY_STALE_MS = 3 * SURVEY_INTERVAL_MS;
 const MAX_NAMED = 3;
 
 /** Of two applications with one namespace in the same cluster, only the newer is at fault. */
@@ -57,7 +56,7 @@ export function judgeApplication(
   if (problem !== undefined) return { status: 'False', ...problem };
   if (surveyedAt === undefined)
     return unknown('NotEvaluated', 'the sites have not been read yet, which needs Temporal and a worker');
-  if (now - Date.parse(surveyedAt) >= SURVEY_STALE_MS)
+  if (!isRecent(surveyedAt, now))
     return unknown(
       'Stale',
       `the sites have not been read since ${surveyedAt}; check that a worker is running`,

@@ -90,12 +90,14 @@ export function listNewMoves(application: DRApplication, plans: readonly DRPlan[
     .sort((a, b) => timeOf(a.startTime) - timeOf(b.startTime));
 }
 
-/** From the start of a run to the next survey, nothing is known of the sites. */
+/** From the start of a run to the next survey, it is unknown what runs at the sites. No run makes a silent one answer. */
 export const forgetSurvey = (status: DRApplicationStatus): DRApplicationStatus => ({
   ...status,
   surveyedAt: undefined,
   held: undefined,
-  sites: status.sites?.map(({ name, server }) => ({ name, state: 'Unknown', server })),
+  sites: status.sites?.map((site) =>
+    site.state === 'Silent' ? site : { name: site.name, state: 'Unknown', server: site.server },
+  ),
 });
 
 /** @param run the whole execution, unless it has been deleted */

@@ -25,7 +25,7 @@ export interface HoldFacts {
   readings: Readings;
   /** The number of requests, Jobs and commands. */
   unreadable: number;
-  owed: readonly (OwedStep & { execution: string })[];
+  owed: readonly (OwedStep & { command: string })[];
 }
 
 /** The reason is that of the worst finding, and the message has all. */
@@ -57,9 +57,7 @@ export function decideEffectsHold({ readings, unreadable, owed }: HoldFacts): Re
 
 function describeOwed(owed: HoldFacts['owed']): string {
   const paths = owed.map(({ path }) => path);
-  const commands = [
-    ...new Set(owed.map(({ execution }) => `"drover continue ${execution} --owed --reason TEXT"`)),
-  ];
+  const commands = [...new Set(owed.map(({ command }) => command))];
   return `tolerated and still owed: ${formatTruncatedList(paths, MAX_NAMED)} (${formatTruncatedList(commands, MAX_NAMED)} does the stops; ${OTHER_WRITES})`;
 }
 

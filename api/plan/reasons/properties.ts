@@ -93,3 +93,10 @@ export const PASSED_OVER = 'PassedOver';
 
 /** The reason of an action whose failure an Emergency run has gone past. */
 export const TOLERATED = 'ToleratedInEmergency';
+
+/** Reasons that mean an item was interrupted and did not fail on its own. */
+const INTERRUPTIONS = new Set(['Cancelled', 'FailFast', 'StageFailed']);
+
+/** Whether an item was interrupted or prevented from starting. */
+export const isInterrupted = ({ reason }: { reason?: string | undefined }): boolean =>
+  INTERRUPTIONS.has(reason ?? '');

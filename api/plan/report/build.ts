@@ -47,7 +47,7 @@ function describeRun(source: ReportSource, withMessages: boolean): RunReport {
   const conditions = execution.status?.conditions?.filter(({ type }) => type !== REPORT_STORED);
   const status = { ...execution.status, conditions };
   const view = buildExecutionView({ ...execution, status }, { trustsStamps });
-  const { phase, tone, reason, message, steps, audit } = view;
+  const { phase, lead, tone, reason, message, steps, audit } = view;
   const problems = [...view.problems, ...listApprovalsOfRequesters(status)];
   const { startTime, completionTime, objectives, preflight } = status;
   const asOf = completionTime === undefined ? new Date(source.now).toISOString() : undefined;
@@ -57,7 +57,7 @@ function describeRun(source: ReportSource, withMessages: boolean): RunReport {
     type: REPORT_DOCUMENT_TYPE,
     keyId: source.origin?.keyId,
     execution: describeExecution(source),
-    result: { phase, tone, reason, message, startTime, completionTime, asOf },
+    result: { phase, lead, tone, reason, message, startTime, completionTime, asOf },
     objectives: { rto: objectives?.rto, rpo: objectives?.rpo },
     criticalPath: listCriticalSegments(status, completionTime ?? asOf),
     drill: describeDrill(status, snapshot),

@@ -17,6 +17,8 @@ export interface RunReport {
   execution: ReportedExecution;
   result: {
     phase: string;
+    /** What was true when the report was made, and what was to do next. */
+    lead?: string | undefined;
     tone: Tone;
     reason?: string | undefined;
     message?: string | undefined;

@@ -91,7 +91,10 @@ export function withNestedReports(
   const { tone } = report.result;
   return {
     ...report,
-    result: { ...report.result, tone: tone === 'success' && problems.length > 0 ? 'warning' : tone },
+    result:
+      tone === 'success' && problems.length > 0
+        ? { ...report.result, tone: 'warning', lead: undefined }
+        : report.result,
     problems: failuresFirst([...report.problems, ...problems]),
     audit: oldestFirst([...report.audit, ...audit]),
     nested: nested.map(

@@ -12,6 +12,10 @@ export const OWED_STOPS = '*';
 /** Follows a printed `--owed`, where the snapshot is not at hand. */
 export const OTHER_WRITES = 'it lists any other write, for which you add --repeat or --skip';
 
+/** The command that does the stops which an execution owes, in quotes. */
+export const formatOwedCommand = ({ name, namespace }: DRPlanExecution['metadata']): string =>
+  `"drover continue ${name} --owed --reason TEXT -n ${namespace}"`;
+
 export const repeatsOwedStops = ({ repeatActions }: DRPlanExecution['spec']): boolean =>
   repeatActions?.includes(OWED_STOPS) === true;
 

@@ -2,7 +2,7 @@
 import type { ViewInput, ViewInputs, ViewOperation } from '../../core/view/model.js';
 import { hasFlag, optionalFlags, optionalText, readNamesInput, requiredText } from '../../core/view/parts.js';
 import { buildContinuationSpec, checkContinuable } from '../continuation.js';
-import { listOwedSteps } from '../runs/owed-steps.js';
+import { listOwedSteps, OWED_STOPS } from '../runs/owed-steps.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
 import { isInDoubt } from '../undo/action-effect.js';
 import { listPlacedActions, type PlacedAction } from '../undo/placed-actions.js';
@@ -35,8 +35,7 @@ export function listContinueOperations(execution: DRPlanExecution): ViewOperatio
     },
     { runMode: 'Emergency', ...(isLive && { preempt: true }) },
   );
-  if (isLive) return [emergency];
-  return execution.spec.runMode === 'Emergency' ? [planned] : [planned, emergency];
+  return [...(isLive ? [] : [planned]), ...(execution.spec.runMode === 'Emergency' ? [] : [emergency])];
 }
 
 const listCatchUps = (execution: DRPlanExecution): ViewOperation[] =>
@@ -47,7 +46,7 @@ const listCatchUps = (execution: DRPlanExecution): ViewOperation[] =>
           id: 'continue',
           label: 'Catch up',
           description:
-            'A new execution does the tolerated steps that you choose. It undoes nothing, even if they fail.',
+            'A new execution does all owed stops that you do not skip, and the other steps that you choose. It undoes nothing, even if they fail.',
         }),
       ];
 
@@ -63,6 +62,11 @@ function buildContinuation(
   const chosen = (inputs: ViewInputs, choice: 'repeat' | 'skip'): string[] => [
     ...doubtful.filter((one) => inputs[toInputName(one)] === choice).map(({ position }) => position),
     ...readNamesInput(inputs, `${choice}Actions`),
+    ...(choice === 'repeat' &&
+    execution.status?.phase === 'Succeeded' &&
+    doubtful.some((one) => inputs[toInputName(one)] === undefined)
+      ? [OWED_STOPS]
+      : []),
   ];
   const advanced: ViewInput[] = [
     { name: 'params', type: 'params', isRequired: false, names: listChangeableParams(execution) },

@@ -2,12 +2,11 @@
 import { isObject } from '../../core/json.js';
 import { mergeParameters } from '../template/parameters.js';
 import { findPlaceholders } from '../template/placeholders.js';
+import { tryRender } from '../template/render.js';
 import { tryRenderWithParams } from '../template/render-known.js';
+import { renderYamlText } from '../template/render-yaml.js';
 import type { Action, DRPlanSpec, DRWorkflowSpec, Scalar, WorkflowReference } from '../types.js';
 import { showValue } from './secret-text.js';
-
-/** Other values could change how a manifest is parsed. */
-const PLAIN_VALUE = /^[\w./-]+$/;
 
 /** A placeholder stays if its value is secret, or known only in a run, as that of a `forEach` is. */
 export function fillParameters(
@@ -29,10 +28,37 @@ function fill(value: unknown, params: Record<string, Scalar>, field = ''): unkno
   if (isObject(value))
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, fill(item, params, key)]));
   if (typeof value !== 'string') return value;
-  return findPlaceholders(value).placeholders.reduceRight((filled, { start, end, text, reference }) => {
+  if (field === 'manifest') return fillManifest(value, params);
+  return replacePlaceholders(
+    value,
+    (text, isKnown) => (isKnown ? tryRenderWithParams(text, params) : undefined) ?? text,
+    params,
+  );
+}
+
+const replacePlaceholders = (
+  text: string,
+  replace: (placeholder: string, isKnown: boolean) => string,
+  params: Record<string, Scalar>,
+): string =>
+  findPlaceholders(text).placeholders.reduceRight((filled, { start, end, text: own, reference }) => {
     const isKnown = reference.kind === 'param' && Object.hasOwn(params, reference.name);
-    const shown = isKnown ? tryRenderWithParams(text, params) : undefined;
-    if (shown === undefined || (field === 'manifest' && !PLAIN_VALUE.test(shown))) return filled;
-    return filled.slice(0, start) + shown + filled.slice(end);
-  }, value);
+    return filled.slice(0, start) + replace(own, isKnown) + filled.slice(end);
+  }, text);
+
+/** The renderer of a run quotes each value as its place needs. The other placeholders pass through it as plain words. */
+function fillManifest(manifest: string, params: Record<string, Scalar>): string {
+  const kept: string[] = [];
+  const masked = replacePlaceholders(
+    manifest,
+    (text, isKnown) => (isKnown ? text : `drover_kept_${kept.push(text) - 1}_`),
+    params,
+  );
+  const filled = tryRender(() =>
+    renderYamlText(masked, { params, planName: '', executionName: '', operation: '', outputs: {} }),
+  );
+  return (
+    filled?.replaceAll(/drover_kept_(\d+)_/g, (word, index: string) => kept[Number(index)] ?? word) ??
+    manifest
+  );
 }

@@ -1,27 +1,30 @@
 /** Describes the targets that a run waits for, and the actions that a preemption has abandoned. */
 import type { ViewProblem, ViewTable } from '../../core/view/model.js';
 import { toPlainTables, joinParts } from '../../core/view/parts.js';
-import { describeTarget, isAlive } from '../outage.js';
+import { isAlive } from '../outage.js';
 import type { OutageForecast } from '../schema/outage.js';
 import { flatMapActions } from '../status-actions.js';
-import type { DRPlanExecutionStatus, Preemption } from '../types.js';
+import type { DRPlanExecutionStatus, Preemption, Unreachable } from '../types.js';
 import { listPlacedActions } from '../undo/placed-actions.js';
 
 /** A held run asks no target, so what its status says of them dates from before the site went off. */
 export const isHeldAfterOutage = (status: DRPlanExecutionStatus | undefined): boolean =>
   status?.conditions?.some(({ reason }) => reason === 'SiteWasOff') === true;
 
+/** Users know a cluster by the name that they gave its Secret, and not by its address. */
+export const nameTarget = ({ name, secret = name }: Unreachable): string => secret;
+
 export function listOutageProblems(status: DRPlanExecutionStatus): ViewProblem[] {
   const { preempted, preemptedBy, stageStatuses = [] } = status;
   const unreachable = isHeldAfterOutage(status) ? [] : (status.unreachable ?? []);
   const waiting = unreachable.length === 0 ? [] : listPlacedActions(stageStatuses);
   const silent = unreachable.map((target): ViewProblem => ({
-    subject: `The ${describeTarget(target)} ${isAlive(target) ? 'is alive, but refuses access' : 'does not answer'}`,
+    subject: `The ${target.kind.toLowerCase()} ${nameTarget(target)} ${isAlive(target) ? 'is alive, but refuses access' : 'does not answer'}`,
     step: waiting.find(({ status: own }) => own.phase === 'Running' && own.unreachable?.name === target.name)
       ?.position,
     tone: 'warning',
     reason: 'Unreachable',
-    message: target.cause,
+    message: joinParts(': ', target.secret && target.name, target.cause),
     since: target.since,
   }));
   const abandoned = [preempted, preemptedBy].flatMap((record) => describeAbandoned(record) ?? []);

@@ -160,7 +160,7 @@ export function listPlanOperations(plan: DRPlan, form: StartForm | undefined): V
     PROPOSE,
     isFree ? emergency(metadata.name) : preempt(metadata.name, holder),
   ];
-  const isChecked = hasReadinessChecks(spec) && isFree && status.phase !== 'Executed';
+  const isChecked = isFree && (hasReadinessChecks(spec) || status.phase === 'Executed');
   return [
     ...starts.map((start) => toOperation(plan, start, form)),
     ...(isChecked ? [checkReadiness(plan)] : []),
@@ -218,8 +218,12 @@ function toOperation(plan: DRPlan, start: Start, form: StartForm | undefined): V
 /** A preview carries the request, because on-call staff may not patch the plan (O5.4). */
 const checkReadiness = ({ metadata, spec, status }: DRPlan): ViewOperation => ({
   id: 'check-readiness',
-  label: 'Check readiness',
-  description: 'The readiness checks run now. Nothing is changed.',
+  ...(status?.phase === 'Executed'
+    ? {
+        label: 'Check the effects',
+        description: 'What the last run wrote is read again now. Nothing is changed.',
+      }
+    : { label: 'Check readiness', description: 'The readiness checks run now. Nothing is changed.' }),
   inputs: [optionalText('reason')],
   isDangerous: false,
   isRequest: true,
@@ -232,7 +236,9 @@ const checkReadiness = ({ metadata, spec, status }: DRPlan): ViewOperation => ({
     },
     account: spec.serviceAccountName,
     // Any value that the plan does not have yet is a new request.
-    annotations: { [CHECK_READINESS_ANNOTATION]: `after ${status?.readiness?.evaluatedAt ?? 'creation'}` },
+    annotations: {
+      [CHECK_READINESS_ANNOTATION]: `after ${status?.effectsCheck?.checkedAt ?? status?.readiness?.evaluatedAt ?? 'creation'}`,
+    },
   }),
 });
 

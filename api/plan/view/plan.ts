@@ -76,7 +76,7 @@ export function buildPlanView(plan: DRPlan, { form, recentRuns }: PlanViewOption
     ],
     tables: [
       buildChecksTable(plan),
-      ...toCoverageTables(readiness?.coverage),
+      ...toCoverageTables(phase === 'Executed' ? undefined : readiness?.coverage),
       ...toHistoryTables(status),
       ...toParameterTables(spec.globalParams),
     ],

@@ -15,10 +15,7 @@ export function listRunProblems(
   status: DRPlanExecutionStatus,
   { steps, isWaiting }: { steps: readonly ViewStep[]; isWaiting: boolean },
 ): ViewProblem[] {
-  const troubled = steps.filter(({ tone }) => tone === 'failure' || tone === 'warning');
-  // A stage or workflow that failed because of one of its own steps adds nothing.
-  const parents = new Set(troubled.filter(({ tone }) => tone === 'failure').map(({ parent }) => parent));
-  const causes = troubled.filter(({ id }) => !parents.has(id)).map(stepProblem);
+  const causes = listCauses(status, steps).map(stepProblem);
   const conditions = findConditionsNeedingAttention(
     status.conditions ?? [],
     isTerminalExecution(status.phase),
@@ -39,6 +36,21 @@ export function listRunProblems(
   ]);
 }
 
+function listCauses(status: DRPlanExecutionStatus, steps: readonly ViewStep[]): ViewStep[] {
+  const continuedAt = status.continues === undefined ? NaN : Date.parse(status.startTime ?? '');
+  const troubled = steps.filter(({ tone }) => tone === 'failure' || tone === 'warning');
+  // A stage or workflow that has failed or was left out because of one of its own steps adds nothing.
+  const parents = new Set(troubled.filter(({ level }) => level !== 'attempt').map(({ parent }) => parent));
+  return troubled.filter(
+    ({ id, level, phase, effect, end = '' }) =>
+      !parents.has(id) &&
+      // Only what an interrupted step may have changed is its own problem.
+      (phase !== 'Cancelled' || effect === 'Unknown') &&
+      // The execution that this one continues reports its own failures.
+      !(level === 'attempt' && Date.parse(end) <= continuedAt),
+  );
+}
+
 /** Includes the Plan actions whose executions have such an action. */
 export const listBlockedTerraformActions = ({
   stageStatuses = [],
@@ -56,7 +68,11 @@ export const listBlockedTerraformActions = ({
       message: status.message ?? '',
     }));
 
-const OUTCOMES: Record<string, string> = { Failed: 'failed', Succeeded: 'has a warning' };
+const OUTCOMES: Record<string, string> = {
+  Failed: 'failed',
+  Cancelled: 'was interrupted, and may have taken effect',
+  Succeeded: 'has a warning',
+};
 
 const stepProblem = ({ id, level, name, phase, tone, reason, message = '', end }: ViewStep): ViewProblem => ({
   subject: `${level.charAt(0).toUpperCase()}${level.slice(1)} "${name}" ${reason === 'MayHaveRun' ? 'may have run' : (OUTCOMES[phase] ?? 'was skipped')}`,

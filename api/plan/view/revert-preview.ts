@@ -5,6 +5,7 @@ import { toAnnotationWrites } from '../../core/view/parts.js';
 import { CHECK_REVERT_ANNOTATION } from '../read-back/names.js';
 import type { RevertPreview } from '../schema/read-back.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
+import { listPlacedActions } from '../undo/placed-actions.js';
 import { listRequestPermissions } from './steering.js';
 import { mergeRisks } from '../consent.js';
 
@@ -29,22 +30,37 @@ export const buildRevertCheck = (execution: DRPlanExecution): ViewOperation => (
 export const listPreviewedRisks = (preview: RevertPreview | undefined): string[] =>
   mergeRisks(...(preview?.steps ?? []).map(({ unaccepted }) => unaccepted));
 
-export const toRevertPreviewTable = ({ steps, omitted, checkedAt }: RevertPreview): ViewTable => ({
+/** Status has the conflicts first, so that no limit hides one. A revert begins with what ended last, and ends with earlier attempts. */
+function inOrderOfUndo(
+  steps: RevertPreview['steps'],
+  { stageStatuses = [] }: DRPlanExecutionStatus,
+): RevertPreview['steps'] {
+  const order = listPlacedActions(stageStatuses)
+    .toSorted((a, b) => (a.status.completionTime ?? '').localeCompare(b.status.completionTime ?? ''))
+    .map(({ position }) => position);
+  const ranks = new Map(order.map((position, index) => [position, index]));
+  const rankOf = ({ execution, at }: RevertPreview['steps'][number]): number =>
+    execution === undefined ? (ranks.get(at) ?? -1) : -1;
+  return steps.toSorted((a, b) => rankOf(b) - rankOf(a));
+}
+
+/** @param status of the run that would be reverted */
+export const toRevertPreviewTable = (
+  { steps, omitted, checkedAt }: RevertPreview,
+  status: DRPlanExecutionStatus = {},
+): ViewTable => ({
   id: CHECK_REVERT,
   title: 'What a revert would do',
   columns: ['Undo', 'Action', 'Object', 'Details'],
-  rows: steps.map(({ undo, execution, at, action, object = '', message = '' }) => ({
+  rows: inOrderOfUndo(steps, status).map(({ undo, execution, at, action, object = '', message = '' }) => ({
     cells: [undo, `${action} (${execution === undefined ? at : `${at} of ${execution}`})`, object, message],
   })),
   note: `Read at ${checkedAt}.${omitted === undefined ? '' : ` ${countOf(omitted, 'further step')} not listed.`}`,
 });
 
 /** The result describes nothing once everything has been undone. */
-export const listRevertPreviewTables = ({
-  revertPreview,
-  conditions = [],
-}: DRPlanExecutionStatus): ViewTable[] =>
-  revertPreview === undefined ||
-  conditions.some(({ type, status }) => type === 'FullyReverted' && status === 'True')
-    ? []
-    : [toRevertPreviewTable(revertPreview)];
+export function listRevertPreviewTables(status: DRPlanExecutionStatus): ViewTable[] {
+  const { revertPreview, conditions = [] } = status;
+  const isUndone = conditions.some((one) => one.type === 'FullyReverted' && one.status === 'True');
+  return revertPreview === undefined || isUndone ? [] : [toRevertPreviewTable(revertPreview, status)];
+}

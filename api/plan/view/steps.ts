@@ -1,6 +1,7 @@
 import { isGraph, resolveDependencies, type GraphNode } from '../../core/graph.js';
 import type { Tone, ViewStep } from '../../core/view/model.js';
 import { workflowLabel } from '../progress.js';
+import { isInterrupted } from '../reasons/properties.js';
 import { isWaitingAfterFailure } from '../steering/targets.js';
 import type { ActionStatus, DRPlanExecutionStatus, DRPlanSpec, WorkflowExecutionStatus } from '../types.js';
 import { hideSecretText } from './secret-text.js';
@@ -29,7 +30,9 @@ type Item = Pick<
 >;
 
 function toStep(item: Item, place: Pick<ViewStep, 'id' | 'parent' | 'level' | 'name'>): ViewStep {
-  const { phase, reason, message, effect } = item;
+  const { reason, message, effect } = item;
+  // The CRD has no phase for a step that was stopped for the sake of another, or by a user.
+  const phase = item.phase === 'Failed' && isInterrupted(item) ? 'Cancelled' : item.phase;
   return {
     ...place,
     phase,

@@ -1,6 +1,6 @@
 /** Defends against other sites in the user's browser (O10.11). */
 import type { IncomingMessage } from 'node:http';
-import { WRITE_HEADER } from '../protocol.js';
+import { USER_HEADER, WRITE_HEADER } from '../protocol.js';
 import { HttpError } from './http.js';
 
 /** Every response has these headers. Assets and reports replace some. */
@@ -26,4 +26,11 @@ export function requireOwnPage({ headers }: IncomingMessage, url: URL): void {
   if (headers.origin === url.origin && isJson && headers[WRITE_HEADER] !== undefined) return;
   const message = `The request did not come from the console's own page. Open ${url.origin} and try again.`;
   throw new HttpError(403, 'WrongOrigin', message);
+}
+
+/** Tabs share their cookies, so one that shows an earlier user would write as the new one. */
+export function requireShownUser({ headers }: IncomingMessage, user: string): void {
+  const { [USER_HEADER]: shown } = headers;
+  if (shown === undefined || shown === encodeURIComponent(user)) return;
+  throw new HttpError(409, 'OtherUser', `This browser is now signed in as ${user}, so nothing was sent.`);
 }

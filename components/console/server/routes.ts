@@ -9,8 +9,9 @@ import { signInWithLink, signInWithToken } from './auth/sign-in.js';
 import { reviewIdentity, reviewRules } from './cluster/identity.js';
 import { findNamespaceAccess } from './cluster/namespaces.js';
 import type { ConsoleContext, UserContext } from './context.js';
-import { requireOwnHost, requireOwnPage, SECURITY_HEADERS } from './guards.js';
+import { requireOwnHost, requireOwnPage, requireShownUser, SECURITY_HEADERS } from './guards.js';
 import { notFound, sendJson, toHttpError, type Exchange } from './http.js';
+import { describeGroup, performGroup } from './operations/group.js';
 import { checkOperation, performOperation } from './operations/perform.js';
 import { sendReportFile } from './reports.js';
 import { createStreamHandler } from './stream/stream.js';
@@ -19,7 +20,7 @@ import { createStreamHandler } from './stream/stream.js';
 type Handler = (exchange: Exchange) => object | Promise<object | void>;
 
 /** The paths that the single page draws. */
-const PAGE_PATH = /^\/($|approvals$|account$|lists\/|objects\/)/;
+const PAGE_PATH = /^\/($|approvals$|account$|lists\/|moves\/|objects\/)/;
 
 export function createRouter(
   context: ConsoleContext,
@@ -30,6 +31,7 @@ export function createRouter(
     (handle: (user: UserContext, exchange: Exchange) => ReturnType<Handler>): Handler =>
     (exchange) => {
       const session = context.sessions.require(exchange);
+      requireShownUser(exchange.request, session.user);
       return handle({ ...context, session, api: context.connect(session.credential) }, exchange);
     };
   const routes = new Map<string, Handler | undefined>([
@@ -45,6 +47,8 @@ export function createRouter(
     ['GET /api/stream', asUser(createStreamHandler())],
     ['POST /api/operations', asUser(performOperation)],
     ['POST /api/operations/check', asUser(checkOperation)],
+    ['POST /api/groups', asUser(performGroup)],
+    ['POST /api/groups/check', asUser(describeGroup)],
     ['GET /api/namespaces', asUser(findNamespaceAccess)],
     ['GET /api/report', asUser(sendReportFile)],
   ]);
@@ -89,6 +93,7 @@ async function describeSession({
   const [identity, installed] = await Promise.all([reviewIdentity(api), kinds.list(api)]);
   return {
     ...identity,
+    user: session.user,
     method: session.credential.method,
     expires: new Date(session.expires).toISOString(),
     cluster: clusterName,

@@ -4,6 +4,7 @@ import { useLanguage, useText } from './i18n/language.js';
 import { ObjectPage } from './object/object-page.js';
 import { AccountPage } from './pages/account.js';
 import { ApprovalsPage } from './pages/approvals.js';
+import { GroupPage } from './pages/group.js';
 import { ListPage } from './pages/list.js';
 import { OverviewPage } from './pages/overview.js';
 import { Shell } from './pages/shell.js';
@@ -48,6 +49,7 @@ function Pages(): ReactNode {
       <Route path="/" component={OverviewPage} />
       <Route path="/approvals" component={ApprovalsPage} />
       <Route path="/account" component={AccountPage} />
+      <Route path="/moves/:site">{({ site }) => <GroupPage key={site} from={site} />}</Route>
       <Route path="/lists/:group/:plural">
         {({ group, plural }) => <ListPage key={group + plural} group={group} plural={plural} />}
       </Route>

@@ -4,11 +4,8 @@ import type { Registry } from 'prom-client';
 import { describeProblems, errorsOf } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { findOwningApplication } from '../../../api/plan/application/moves.js';
-import {
-  checkNamespaceClaim,
-  judgeApplication,
-  SURVEY_INTERVAL_MS,
-} from '../../../api/plan/application/ready.js';
+import { checkNamespaceClaim, judgeApplication } from '../../../api/plan/application/ready.js';
+import { SURVEY_INTERVAL_MS } from '../../../api/plan/application/sites.js';
 import { forgetSurvey } from '../../../api/plan/application/runs.js';
 import type { DRApplication } from '../../../api/plan/application/schema.js';
 import { validateApplication } from '../../../api/plan/application/validate.js';

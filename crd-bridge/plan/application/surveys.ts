@@ -7,7 +7,7 @@ import { FAILURE_EVENT } from '../../../api/core/warning.js';
 import { listDeclarations } from '../../../api/plan/application/inventory.js';
 import { findDestination, findOtherSite, rejoinPlanName } from '../../../api/plan/application/moves.js';
 import { buildSurveyScope } from '../../../api/plan/application/entries.js';
-import { SURVEY_INTERVAL_MS } from '../../../api/plan/application/ready.js';
+import { SURVEY_INTERVAL_MS } from '../../../api/plan/application/sites.js';
 import { isNewPlannedRun } from '../../../api/plan/application/runs.js';
 import type { DRApplication } from '../../../api/plan/application/schema.js';
 import type { DRPlanExecution, SiteReading } from '../../../api/plan/types.js';

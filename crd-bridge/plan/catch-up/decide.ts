@@ -1,4 +1,5 @@
 /** Decides what to do about the steps that a recovery owes, from its live executions and probes (S9.20). It writes nothing. */
+import { formatOwedCommand } from '../../../api/plan/runs/owed-steps.js';
 import { formatTruncatedList } from '../../../api/core/text.js';
 import { describeChoices } from '../../../api/plan/continuation.js';
 import type { Reading } from '../../../api/plan/read-back/types.js';
@@ -38,7 +39,7 @@ interface ProbedStep extends Step {
 /** The command that leaves the run nothing to owe. */
 function describeCommand(run: DRPlanExecution, owed: readonly Step[]): string {
   const named = owed.filter(needsName).map(({ position }) => position);
-  const command = `"drover continue ${run.metadata.name} --owed --reason TEXT"`;
+  const command = formatOwedCommand(run.metadata);
   return named.length === 0 ? command : `${command} with ${describeChoices(named)}`;
 }
 

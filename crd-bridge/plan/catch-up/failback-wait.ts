@@ -3,7 +3,7 @@ import { formatTruncatedList } from '../../../api/core/text.js';
 import { findOwningApplication } from '../../../api/plan/application/moves.js';
 import type { PlanRefusal } from '../../../api/plan/reasons.js';
 import { isOpenRun } from '../../../api/plan/runs/links.js';
-import { OTHER_WRITES } from '../../../api/plan/runs/owed-steps.js';
+import { formatOwedCommand, OTHER_WRITES } from '../../../api/plan/runs/owed-steps.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { StartDecision } from '../../core/kind.js';
 import { findCondition } from '../../core/status/conditions.js';
@@ -39,7 +39,7 @@ export function findOwedStopsWait(
         message: `the run starts once execution "${catchUp.metadata.name}" has caught up on the steps that plan "${metadata.name}" owes`,
       };
     const commands = owing.flatMap((run) =>
-      run.stub?.owes === 'stops' ? `"drover continue ${run.metadata.name} --owed --reason TEXT"` : [],
+      run.stub?.owes === 'stops' ? formatOwedCommand(run.metadata) : [],
     );
     if (commands.length === 0) continue;
     const { reason } = findCondition(status?.conditions, CAUGHT_UP) ?? {};

@@ -5,7 +5,7 @@ import type { HoldFacts } from '../../../api/plan/read-back/verdicts.js';
 import { MAX_NESTING, type Nesting } from '../../../api/plan/order/nesting.js';
 import { listPlacedActions, type PlacedAction } from '../../../api/plan/undo/placed-actions.js';
 import { isOpenRun, listPartLinks, nestingOf } from '../../../api/plan/runs/links.js';
-import { listOwedSteps } from '../../../api/plan/runs/owed-steps.js';
+import { formatOwedCommand, listOwedSteps } from '../../../api/plan/runs/owed-steps.js';
 import { followChain, listFamily } from '../../../api/plan/runs/relations.js';
 import { listActionStatuses } from '../../../api/plan/status-actions.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -101,7 +101,7 @@ export const describeSubjects = (subjects: readonly Subject[]): Omit<HoldFacts, 
     .flatMap(({ execution }) => listActionStatuses(execution.status?.stageStatuses))
     .filter(hasUnreadableEffect).length,
   owed: subjects.flatMap(({ execution }) =>
-    listOwedSteps(execution).map((step) => ({ ...step, execution: execution.metadata.name })),
+    listOwedSteps(execution).map((step) => ({ ...step, command: formatOwedCommand(execution.metadata) })),
   ),
 });
 

@@ -115,6 +115,7 @@ export async function serveSampleConsole(initial: object[], settings: Partial<Co
     const url = new URL(request.url, 'http://mock');
     const { pathname: path } = url;
     if (path === '/readyz') return 'ok';
+    if (path === '/version') return {};
     if (path === '/apis')
       return {
         groups: [

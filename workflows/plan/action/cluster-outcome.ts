@@ -6,7 +6,8 @@ import { DECISION_NEEDED } from '../../../api/plan/reasons/properties.js';
 import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../../../api/plan/types.js';
 import { now, combineEffects, writeOutcome } from '../../core/outcome.js';
 import type { ActionOutcome } from '../contract/tasks.js';
-import { failedOnItsOwn, isInterrupted } from './outcome.js';
+import { isInterrupted } from '../../../api/plan/reasons/properties.js';
+import { failedOnItsOwn } from './outcome.js';
 import { IN_OTHER_CLUSTER, LEFT_IN_OTHER_CLUSTER } from '../../../api/plan/undo/other-cluster.js';
 
 /** Maximum number of clusters named in an action's message. */

@@ -3,7 +3,7 @@ import { isTerminalItem } from '../../../api/core/phase.js';
 import { isRiskReason } from '../../../api/plan/consent.js';
 import { unnamedCommandOf } from '../../../api/plan/outage.js';
 import { formatElapsed, progressOf } from '../../../api/plan/progress.js';
-import { DECISION_NEEDED, isIntentionalSkip } from '../../../api/plan/reasons/properties.js';
+import { DECISION_NEEDED, isIntentionalSkip, isInterrupted } from '../../../api/plan/reasons/properties.js';
 import { hasFailedUnanswered } from '../../../api/plan/runs/unanswered-steps.js';
 import type { ActionInput } from '../../../api/plan/snapshot/run.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
@@ -14,13 +14,6 @@ import type { ActionOutcome } from '../contract/tasks.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { MAX_RECORDED_PODS } from '../../../api/plan/actions/exec-limits.js';
 import { lacksApproval } from './missing-approval.js';
-
-/** Reasons that mean an item was interrupted and did not fail on its own. */
-const INTERRUPTIONS = new Set(['Cancelled', 'FailFast', 'StageFailed']);
-
-/** Whether an item was interrupted or prevented from starting. */
-export const isInterrupted = ({ reason }: Pick<ItemStatus, 'reason'>): boolean =>
-  INTERRUPTIONS.has(reason ?? '');
 
 /** Whether an item failed on its own, not because it was interrupted. */
 export const failedOnItsOwn = (item: ItemStatus): boolean => item.phase === 'Failed' && !isInterrupted(item);

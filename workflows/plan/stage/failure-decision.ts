@@ -7,7 +7,7 @@ import type { SteerRequest } from '../../../api/plan/steering/request.js';
 import { needsApprovers } from '../../../api/plan/steering/targets.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
 import { isPatched } from '../../core/patches.js';
-import { isInterrupted } from '../action/outcome.js';
+import { isInterrupted } from '../../../api/plan/reasons/properties.js';
 import type { StageRunInput } from '../contract.js';
 
 export const UNKNOWN_USER = 'an unknown user';

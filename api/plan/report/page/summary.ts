@@ -68,6 +68,7 @@ function explainVerdict({ result, drill, execution, objectives, steps }: RunRepo
     lines.push(`Stage "${shorten(failed[0]?.name ?? '', 80)}" failed.`);
   else if (result.phase !== 'Succeeded' && result.reason !== undefined)
     lines.push(findReason(result.reason)?.cause ?? shorten(`${result.reason}: ${result.message ?? ''}`, 200));
+  if (result.lead !== undefined && result.tone !== 'success') lines.push(shorten(result.lead, 300));
   if (drill !== undefined) {
     const { ran, dryRun, skipped } = drill.coverage;
     // The time of a partial drill must not be mistaken for that of a recovery.

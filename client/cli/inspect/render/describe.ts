@@ -63,7 +63,10 @@ function listFields({ word, metadata, view, details }: Description, { style, now
   const { name, namespace, creationTimestamp } = metadata;
   const { phase, reason, message, waits, links, urls = [] } = view;
   const facts = [
-    ...toFacts({ Message: waits.some((wait) => wait.message === message) ? undefined : message }),
+    ...toFacts({
+      Now: view.lead,
+      Message: waits.some((wait) => wait.message === message) ? undefined : message,
+    }),
     ...waits.map((wait) => ({
       label: 'Waiting',
       value: joinParts(', until ', `${wait.kind}: ${wait.message}`, wait.until),

@@ -1,10 +1,9 @@
 /** Finds the applications that `--from`, `-A` and `-l` select, with their executions (O12.17). */
 import { describeListScope } from '../../../../api/core/text.js';
-import { findOtherSite, movePlanName } from '../../../../api/plan/application/moves.js';
+import { listMovesFrom, listPlanKeys, planKeyOf, withRuns } from '../../../../api/plan/application/group.js';
 import { APPLICATION_TYPE } from '../../../../api/plan/application/names.js';
 import type { Move } from '../../../../api/plan/application/next-move.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
-import { groupBy } from '../../../../api/core/group-by.js';
 import type { ObjectMeta } from '../../../../api/core/schema.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { EXECUTION_TYPE } from '../../../shared/executions.js';
@@ -55,10 +54,7 @@ export async function selectApplications(context: CommandContext, options: Group
     labelSelector: selector,
     keep: (page) => page,
   });
-  const moves = all
-    .filter(({ spec }) => spec.sites.includes(from))
-    .toSorted((a, b) => (b.spec.priority ?? 0) - (a.spec.priority ?? 0))
-    .map((application) => ({ application, to: findOtherSite(application, from), runs: [] }));
+  const moves = listMovesFrom(all, from);
   if (moves.length === 0) throw explainEmptyGroup(all, options, namespace);
   const selection = [
     `--from ${quoteShellWord(from)}`,
@@ -84,17 +80,6 @@ function explainEmptyGroup(
   return new CliError(oneLine(`no application ${scope} has the site "${from}"${known}`), {
     hints: namespace === undefined ? [] : ['add -A to select from all namespaces'],
   });
-}
-
-const listPlanKeys = ({ application: { metadata, spec } }: Move): string[] =>
-  spec.sites.map((site) => `${metadata.namespace}/${movePlanName(metadata.name, site)}`);
-
-const planKeyOf = ({ metadata, spec }: DRPlanExecution): string => `${metadata.namespace}/${spec.planRef}`;
-
-/** Gives each move its own of these executions. */
-export function withRuns(moves: readonly Move[], executions: Iterable<DRPlanExecution>): Move[] {
-  const byPlan = groupBy(executions, planKeyOf);
-  return moves.map((move) => ({ ...move, runs: listPlanKeys(move).flatMap((key) => byPlan.get(key) ?? []) }));
 }
 
 /** The executions are listed, because a plan's status does not yet have one that was created a moment ago. */

@@ -1,8 +1,14 @@
 /** Shows the totals of a group of moves (O12.17). */
 import { countOf } from '../../../../api/core/text.js';
 import { groupBy } from '../../../../api/core/group-by.js';
-import { checkMove } from '../../../../api/plan/application/moves.js';
-import { findMoveRun, type Move } from '../../../../api/plan/application/next-move.js';
+import { withRuns } from '../../../../api/plan/application/group.js';
+import type { Move } from '../../../../api/plan/application/next-move.js';
+import {
+  MOVE_STAGES,
+  readMoveProgress,
+  type MoveProgress,
+  type MoveStage,
+} from '../../../../api/plan/application/progress.js';
 import { isOpenRun } from '../../../../api/plan/runs/links.js';
 import { summarizeOwedSteps } from '../../../../api/plan/runs/owed-steps.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
@@ -16,36 +22,14 @@ import { renderProgressBar, showTotals, type TotalsFrame } from '../../core/show
 import { limitWatch } from '../../core/watch-limit.js';
 import type { GroupOptions } from './group-flags.js';
 import { isCheckedFirst, isPastCheck, MAX_CHECK_WAIT_MS } from '../start-execution.js';
-import { qualifiedNameOf, selectApplications, withRuns, type MoveGroup } from './group.js';
+import { qualifiedNameOf, selectApplications, type MoveGroup } from './group.js';
 
-const STAGES = ['moved', 'running', 'waiting', 'failed', 'cancelled', 'not started'] as const;
-type Stage = (typeof STAGES)[number];
+type Progress = MoveProgress & { name: string };
 
-interface Progress {
-  name: string;
-  stage: Stage;
-  run: DRPlanExecution | undefined;
-}
-
-function readProgress(move: Move): Progress {
-  const { application, to } = move;
-  const name = qualifiedNameOf(application);
-  const made = findMoveRun(move);
-  const latest = findMoveRun(move, () => true);
-  // An attempt that was turned down is the news, unless the application has moved without it and owes nothing.
-  const isSettled =
-    made?.status?.phase === 'Succeeded' &&
-    (latest?.spec.continueExecutionRef !== made.metadata.name || summarizeOwedSteps(made) === undefined);
-  const run = isSettled ? made : latest;
-  if (run === undefined) return { name, run, stage: checkMove(application, to) ? 'moved' : 'not started' };
-  const { phase, waitingFor = 'Nested' } = run.status ?? {};
-  if (isOpenRun(run)) return { name, run, stage: waitingFor === 'Nested' ? 'running' : 'waiting' };
-  return {
-    name,
-    run,
-    stage: phase === 'Succeeded' ? 'moved' : phase === 'Cancelled' ? 'cancelled' : 'failed',
-  };
-}
+const readProgress = (move: Move): Progress => ({
+  ...readMoveProgress(move),
+  name: qualifiedNameOf(move.application),
+});
 
 function renderFrame(all: readonly Progress[], { formatCommand }: MoveGroup, style: Style): TotalsFrame {
   const byStage = groupBy(all, ({ stage }) => stage);
@@ -62,7 +46,7 @@ function renderFrame(all: readonly Progress[], { formatCommand }: MoveGroup, sty
     problems.unshift(
       `${style.warn('!')} ${countOf(approvals, 'move')} to approve: ${formatCommand('approve')}`,
     );
-  const counts = STAGES.flatMap((stage) =>
+  const counts = MOVE_STAGES.flatMap((stage) =>
     byStage.has(stage) ? `${byStage.get(stage)?.length} ${stage}` : [],
   );
   const bar = renderProgressBar(byStage.get('moved')?.length ?? 0, all.length, style);
@@ -130,7 +114,7 @@ function adviseOnEnd(
   group: MoveGroup,
   all: readonly Progress[],
 ): number {
-  const has = (...stages: Stage[]): boolean => all.some(({ stage }) => stages.includes(stage));
+  const has = (...stages: MoveStage[]): boolean => all.some(({ stage }) => stages.includes(stage));
   const owing = all.filter(({ run }) => run !== undefined && summarizeOwedSteps(run) !== undefined).length;
   if (owing > 0)
     note(

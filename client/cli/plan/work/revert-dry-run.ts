@@ -51,7 +51,7 @@ export async function showRevertDryRun(
   );
   const conflicts = preview.steps.filter(({ undo }) => undo === 'Conflict');
   if (output === undefined) {
-    const { columns, rows } = toRevertPreviewTable(preview);
+    const { columns, rows } = toRevertPreviewTable(preview, target.status);
     const header = columns.map((column) => column.toUpperCase());
     for (const line of renderTextTable(
       header,

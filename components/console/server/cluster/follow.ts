@@ -1,6 +1,6 @@
 /** Lists and watches one API collection as the user. */
 import { isRetryable, KubeError } from '../../../../kube/error.js';
-import { isResourceVersionExpired, listAndWatch } from '../../../../kube/list-and-watch.js';
+import { isResourceVersionExpired, listAndWatch, versionOf } from '../../../../kube/list-and-watch.js';
 import type { RawRequest, Transport } from '../../../../kube/transport.js';
 import { readWatch, type WatchEvent } from '../../../../kube/watch.js';
 
@@ -13,6 +13,7 @@ export type Change<T> =
 export interface Collection<Page, Changed, T> {
   path: string;
   fieldSelector?: string;
+  labelSelector?: string | undefined;
   accept?: string;
   fromPage: (page: Page) => T[];
   fromEvent: (object: Changed) => T[];
@@ -20,9 +21,47 @@ export interface Collection<Page, Changed, T> {
 
 const PAGE_SIZE = 500;
 const BACKOFF = { minMs: 250, maxMs: 3000 };
-const WATCH_SECONDS = 290;
-/** The server sends a bookmark about once a minute, so a longer silence means a dead connection. */
-const SILENCE_MS = 90_000;
+/** The API server authorizes a watch only when it begins, so a user who has lost a role gets updates for this long. */
+const WATCH_SECONDS = 30;
+/** A watch that outlasts its limit has a dead connection. */
+const SILENCE_MS = (WATCH_SECONDS + 10) * 1000;
+
+/** A collection of whole objects, each of which is reduced to one item. */
+export const toCollection = <Whole, T>(
+  path: string,
+  reduce: (object: Whole) => T,
+): Collection<{ items: Whole[] }, Whole, T> => ({
+  path,
+  fromPage: ({ items }) => items.map((item) => reduce(item)),
+  fromEvent: (object) => [reduce(object)],
+});
+
+const toRequest = (
+  { path, fieldSelector, labelSelector, accept = 'application/json' }: Collection<never, never, unknown>,
+  query: RawRequest['query'],
+  signal: AbortSignal | undefined,
+): RawRequest => ({
+  method: 'GET',
+  path,
+  query: { fieldSelector, labelSelector, ...query },
+  headers: { accept },
+  signal,
+});
+
+export async function readCollection<Page, T>(
+  api: Transport,
+  collection: Collection<Page, never, T>,
+  signal?: AbortSignal,
+): Promise<{ version: string; items: T[] }> {
+  const items: T[] = [];
+  for (let next: string | undefined; ;) {
+    type Paged = Page & { metadata: { resourceVersion: string; continue?: string } };
+    const page = await api.json<Paged>(toRequest(collection, { limit: PAGE_SIZE, continue: next }, signal));
+    items.push(...collection.fromPage(page));
+    next = page.metadata.continue;
+    if (!next) return { version: page.metadata.resourceVersion, items };
+  }
+}
 
 /**
  * Yields all items, and then their changes. It reads only as fast as its consumer, so a slow browser makes the API server
@@ -35,30 +74,25 @@ export async function* followCollection<Page, Changed, T>(
   collection: Collection<Page, Changed, T>,
   signal: AbortSignal,
 ): AsyncGenerator<Change<T>> {
-  const { path, fieldSelector, accept = 'application/json', fromPage, fromEvent } = collection;
-  const get = (query: RawRequest['query']): RawRequest => ({
-    method: 'GET',
-    path,
-    query: { fieldSelector, ...query },
-    headers: { accept },
-    signal,
-  });
+  const read = (): Promise<{ version: string; items: T[] }> => readCollection(api, collection, signal);
 
-  async function read(): Promise<{ version: string; items: T[] }> {
-    const items: T[] = [];
-    let next: string | undefined;
-    for (;;) {
-      type Paged = Page & { metadata: { resourceVersion: string; continue?: string } };
-      const page = await api.json<Paged>(get({ limit: PAGE_SIZE, continue: next }));
-      items.push(...fromPage(page));
-      next = page.metadata.continue;
-      if (!next) return { version: page.metadata.resourceVersion, items };
+  /** A watch that has reached its limit goes on where it was. Any other end leads to a new list. */
+  async function* watch(from: string): AsyncGenerator<WatchEvent<Changed>> {
+    let resourceVersion = from;
+    for (let began = -Infinity; Date.now() - began >= WATCH_SECONDS * 1000 && !signal.aborted;) {
+      began = Date.now();
+      const query = {
+        watch: true,
+        resourceVersion,
+        allowWatchBookmarks: true,
+        timeoutSeconds: WATCH_SECONDS,
+      };
+      const body = await api.stream({ ...toRequest(collection, query, signal), timeoutMs: SILENCE_MS });
+      for await (const event of readWatch<Changed>(body, signal)) {
+        resourceVersion = versionOf(event) ?? resourceVersion;
+        yield event;
+      }
     }
-  }
-
-  async function* watch(resourceVersion: string): AsyncGenerator<WatchEvent<Changed>> {
-    const query = { watch: true, resourceVersion, allowWatchBookmarks: true, timeoutSeconds: WATCH_SECONDS };
-    yield* readWatch<Changed>(await api.stream({ ...get(query), timeoutMs: SILENCE_MS }), signal);
   }
 
   const shouldRetry = (error: unknown): boolean => isRetryable(error) || isResourceVersionExpired(error);
@@ -72,7 +106,7 @@ export async function* followCollection<Page, Changed, T>(
         yield { kind: 'unavailable', message: step.error.message };
     } else if (step.event.type !== 'BOOKMARK') {
       const kind = step.event.type === 'DELETED' ? 'deleted' : 'set';
-      for (const item of fromEvent(step.event.object)) yield { kind, item };
+      for (const item of collection.fromEvent(step.event.object)) yield { kind, item };
     }
   }
 }
@@ -84,13 +118,8 @@ export const followObject = <T>(
   name: string,
   signal: AbortSignal,
 ): AsyncGenerator<Change<T>> =>
-  followCollection<{ items: T[] }, T, T>(
+  followCollection(
     api,
-    {
-      path: collection,
-      fieldSelector: `metadata.name=${name}`,
-      fromPage: ({ items }) => items,
-      fromEvent: (object) => [object],
-    },
+    { ...toCollection(collection, (object: T) => object), fieldSelector: `metadata.name=${name}` },
     signal,
   );

@@ -4,10 +4,16 @@ import { isTerminalExecution } from '../../../../api/core/phase.js';
 import { printable } from '../../../../api/core/text.js';
 import type { ViewModel, ViewOperation } from '../../../../api/core/view/model.js';
 import { optionalText, readTextInput } from '../../../../api/core/view/parts.js';
+import { movePlanName } from '../../../../api/plan/application/moves.js';
+import { APPLICATION_TYPE } from '../../../../api/plan/application/names.js';
+import { findStandby, withManualSteps } from '../../../../api/plan/application/runbook.js';
+import type { DRApplication } from '../../../../api/plan/application/schema.js';
+import { TOLERATED } from '../../../../api/plan/reasons/properties.js';
 import { askLive } from '../../../../api/plan/runs/graph.js';
 import { findReverted } from '../../../../api/plan/runs/relations.js';
 import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
 import { withoutConflictAdvice } from '../../../../api/plan/undo/conflict-advice.js';
+import { listSilentDebtors } from '../../../../api/plan/view/lead.js';
 import { readPlanSources } from '../../../../api/plan/view/plan-sources.js';
 import { buildRunbook } from '../../../../api/plan/view/runbook.js';
 import { buildStartForm } from '../../../../api/plan/view/start-form.js';
@@ -18,7 +24,7 @@ import {
   hasViewFailed,
   type ViewOptions,
 } from '../../../../api/view-models.js';
-import { KubeError } from '../../../../kube/error.js';
+import { ignoring, isForbidden, KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { UserContext } from '../context.js';
 import { createObjectReader } from './read.js';
@@ -29,13 +35,17 @@ const isPlan = (object: KubeObject): object is KubeObject & DRPlan =>
 const isExecution = (object: KubeObject): object is KubeObject & DRPlanExecution =>
   object.apiVersion === API_VERSION && object.kind === 'DRPlanExecution';
 
+const isApplication = (object: KubeObject): object is KubeObject & DRApplication =>
+  object.apiVersion === API_VERSION && object.kind === APPLICATION_TYPE.kind;
+
 /** Another revert may have finished the work of one that has stopped. */
 const isStoppedRevert = (object: KubeObject): boolean =>
   isExecution(object) &&
   object.spec.operationType === 'Revert' &&
   ['Failed', 'Cancelled'].includes(object.status?.phase ?? '');
 
-export const readsOtherObjects = (object: KubeObject): boolean => isPlan(object) || isStoppedRevert(object);
+export const readsOtherObjects = (object: KubeObject): boolean =>
+  isPlan(object) || isApplication(object) || isStoppedRevert(object);
 
 export async function loadView(user: UserContext, object: KubeObject): Promise<ViewModel> {
   const flowKinds = (await user.kinds.list(user.api)).filter(({ isTaskFlow }) => isTaskFlow);
@@ -44,7 +54,9 @@ export async function loadView(user: UserContext, object: KubeObject): Promise<V
     ? loadPlanView(user, object, options)
     : isExecution(object)
       ? loadRunView(user, object, options)
-      : loadOtherView(user, object, options));
+      : isApplication(object)
+        ? loadApplicationView(user, object, options)
+        : loadOtherView(user, object, options));
   return { ...view, operations: view.operations.map(withReason) };
 }
 
@@ -55,6 +67,34 @@ async function loadPlanView(user: UserContext, plan: DRPlan, options: ViewOption
   const view = buildView(plan, { ...options, form: buildStartForm(plan, lookup), recentRuns });
   return { ...view, steps: buildRunbook(plan, lookup, recentRuns) };
 }
+
+async function loadApplicationView(
+  user: UserContext,
+  application: DRApplication,
+  options: ViewOptions,
+): Promise<ViewModel> {
+  const { name, namespace = '' } = application.metadata;
+  const read = createObjectReader(user);
+  const found = await Promise.all(
+    application.spec.sites.map((site) =>
+      read<DRPlan>({
+        apiVersion: API_VERSION,
+        kind: 'DRPlan',
+        namespace,
+        name: movePlanName(name, site),
+      }).catch(ignoring(isForbidden)),
+    ),
+  );
+  const plans = found.filter((plan) => plan !== undefined);
+  const view = buildView(application, { ...options, plans });
+  const next = plans.find(({ metadata }) => metadata.name === movePlanName(name, findStandby(application)));
+  if (next === undefined || hasViewFailed(view)) return view;
+  const { lookup, recentRuns } = await readPlanSources(next, read);
+  return { ...view, steps: withManualSteps(application, buildRunbook(next, lookup, recentRuns)) };
+}
+
+/** What the lead says of a run whose old site was silent. */
+const OWED_REASONS: ReadonlySet<string | undefined> = new Set([TOLERATED, 'StepsOwed', 'Unreachable']);
 
 async function loadRunView(
   user: UserContext,
@@ -77,7 +117,10 @@ async function loadRunView(
     : undefined;
   const view = buildView(run, { ...options, reverted, planStatus: plan?.status });
   if (hasViewFailed(view)) return view;
-  const problems = view.problems.map((one) => ({ ...one, message: withoutConflictAdvice(one.message) }));
+  const isInLead = listSilentDebtors(run).length > 0;
+  const problems = view.problems
+    .filter(({ reason }) => !isInLead || !OWED_REASONS.has(reason))
+    .map((one) => ({ ...one, message: withoutConflictAdvice(one.message) }));
   return { ...view, problems, steps: withStepResults(view.steps, run) };
 }
 

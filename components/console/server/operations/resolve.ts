@@ -8,6 +8,7 @@ import type { OperationRequest } from '../../protocol.js';
 import { loadView } from '../cluster/view.js';
 import type { UserContext } from '../context.js';
 import { HttpError, readJsonBody, type Exchange } from '../http.js';
+import { isNameSuffix } from './send.js';
 
 export interface ResolvedOperation {
   request: OperationRequest;
@@ -74,8 +75,7 @@ function parseOperationRequest(body: Record<string, unknown>): OperationRequest 
     isObject(operation) &&
     isObject(inputs) &&
     typeof isPreview === 'boolean' &&
-    isText(nameSuffix) &&
-    /^[a-z0-9]{5,8}$/.test(nameSuffix);
+    isNameSuffix(nameSuffix);
   if (isValid) return body as unknown as OperationRequest;
   throw new HttpError(
     400,

@@ -1,7 +1,7 @@
 /** The Events of one object. */
 import type { KubeMeta } from '../../../../kube/object.js';
 import type { EventRow, TopicMessage } from '../../protocol.js';
-import { followCollection } from '../cluster/follow.js';
+import { followCollection, toCollection } from '../cluster/follow.js';
 import { toRowMessage, type TopicRequest } from './source.js';
 
 interface CoreEvent {
@@ -32,10 +32,8 @@ export async function* streamEvents({
 }: TopicRequest): AsyncGenerator<TopicMessage> {
   const collection = {
     // Kubernetes keeps the Events of cluster-scoped objects in the default namespace.
-    path: `/api/v1/namespaces/${topic.namespace ?? 'default'}/events`,
+    ...toCollection(`/api/v1/namespaces/${topic.namespace ?? 'default'}/events`, toRow),
     fieldSelector: `involvedObject.kind=${location.kind.kind},involvedObject.name=${topic.name}`,
-    fromPage: ({ items }: { items: CoreEvent[] }) => items.map(toRow),
-    fromEvent: (event: CoreEvent) => [toRow(event)],
   };
   for await (const change of followCollection(user.api, collection, signal)) yield toRowMessage(change);
 }

@@ -1,4 +1,5 @@
 /** A list in the API server's Table format, so that its columns are those of `kubectl get` (O10.6). */
+import { LABELS } from '../../../../api/core/group.js';
 import { cutText } from '../../../../api/core/text.js';
 import type { KubeMeta } from '../../../../kube/object.js';
 import type { ListRow, ListState, TopicMessage } from '../../protocol.js';
@@ -15,7 +16,12 @@ const TABLE = 'application/json;as=Table;g=meta.k8s.io;v=v1';
 /** The object's own page has the whole text. */
 const MAX_CELL_CHARACTERS = 253;
 
-export async function* streamList({ user, location, signal }: TopicRequest): AsyncGenerator<TopicMessage> {
+export async function* streamList({
+  user,
+  topic,
+  location,
+  signal,
+}: TopicRequest): AsyncGenerator<TopicMessage> {
   let columns: (ListState['columns'][number] & { index: number })[] = [];
 
   function readRows({ columnDefinitions, rows }: Table): [string, ListRow][] {
@@ -36,7 +42,14 @@ export async function* streamList({ user, location, signal }: TopicRequest): Asy
     });
   }
 
-  const collection = { path: location.collection, accept: TABLE, fromPage: readRows, fromEvent: readRows };
+  const labelSelector = topic.type === 'unowned' ? `!${LABELS.application}` : undefined;
+  const collection = {
+    path: location.collection,
+    labelSelector,
+    accept: TABLE,
+    fromPage: readRows,
+    fromEvent: readRows,
+  };
   for await (const change of followCollection(user.api, collection, signal))
     yield toRowMessage(change, { columns: columns.map(({ name, isWide }) => ({ name, isWide })) });
 }

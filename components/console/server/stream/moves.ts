@@ -4,7 +4,7 @@ import { findDeparture } from '../../../../api/placement/departure.js';
 import { DRPC } from '../../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import type { MoveRow, TopicMessage } from '../../protocol.js';
-import { followCollection } from '../cluster/follow.js';
+import { followCollection, toCollection } from '../cluster/follow.js';
 import { HttpError } from '../http.js';
 import { toRowMessage, type TopicRequest } from './source.js';
 
@@ -16,10 +16,6 @@ const toRow = (control: DRPlacementControl): [string, MoveRow] => [
 export async function* streamMoves({ user, location, signal }: TopicRequest): AsyncGenerator<TopicMessage> {
   if (location.kind.kind !== DRPC.kind)
     throw new HttpError(404, 'NotFound', `Only a ${DRPC.kind} has moves. Correct the address.`);
-  const collection = {
-    path: location.collection,
-    fromPage: ({ items }: { items: DRPlacementControl[] }) => items.map(toRow),
-    fromEvent: (control: DRPlacementControl) => [toRow(control)],
-  };
+  const collection = toCollection(location.collection, toRow);
   for await (const change of followCollection(user.api, collection, signal)) yield toRowMessage(change);
 }

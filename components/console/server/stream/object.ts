@@ -1,10 +1,12 @@
 /** The view of one object. The server computes it, so the browser receives only what the page shows (O10.7). */
+import { setInterval } from 'node:timers/promises';
 import { diffFields } from '../../../../api/core/documents/json-diff.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { ObjectState, TopicMessage } from '../../protocol.js';
 import { followObject } from '../cluster/follow.js';
 import { loadView, readsOtherObjects } from '../cluster/view.js';
 import type { UserContext } from '../context.js';
+import { merge } from './merge.js';
 import type { TopicRequest } from './source.js';
 
 /** A view that shows other objects too reads them again at this interval, which saves a watch on each. */
@@ -19,7 +21,10 @@ export async function* streamObject({
   let sent: ObjectState | undefined;
   let object: KubeObject | undefined;
   const changes = followObject<KubeObject>(user.api, location.collection, topic.name, signal);
-  for await (const change of withTicks(changes, REREAD_MS)) {
+  for await (const [, change] of merge(
+    changes,
+    setInterval(REREAD_MS, 'tick' as const, { signal })[Symbol.asyncIterator](),
+  )) {
     if (change === 'tick') {
       if (object === undefined || !readsOtherObjects(object)) continue;
     } else if (change.kind === 'unavailable') {
@@ -35,23 +40,6 @@ export async function* streamObject({
     if (sent === undefined) yield { type: 'gone' };
     else if (operations === undefined) yield { type: 'snapshot', state: sent };
     else if (operations.length > 0) yield { type: 'patch', operations };
-  }
-}
-
-/** Also yields a tick whenever the source has been silent for this long. */
-async function* withTicks<T>(source: AsyncIterator<T>, intervalMs: number): AsyncGenerator<T | 'tick'> {
-  try {
-    for (let next = source.next(); ;) {
-      let timer: NodeJS.Timeout | undefined;
-      const tick = new Promise<'tick'>((resolve) => (timer = setTimeout(resolve, intervalMs, 'tick')));
-      const result = await Promise.race([next, tick]).finally(() => clearTimeout(timer));
-      if (result !== 'tick' && result.done === true) return;
-      yield result === 'tick' ? result : result.value;
-      if (result !== 'tick') next = source.next();
-    }
-  } finally {
-    // It may be waiting for an event, and then ends with its signal.
-    source.return?.().catch(() => undefined);
   }
 }
 

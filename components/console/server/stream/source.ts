@@ -1,3 +1,4 @@
+import { cutText } from '../../../../api/core/text.js';
 import type { Topic, TopicMessage } from '../../protocol.js';
 import type { Change } from '../cluster/follow.js';
 import type { Location } from '../cluster/kinds.js';
@@ -29,3 +30,6 @@ export function toRowMessage<Row>(change: Change<[uid: string, row: Row]>, rest:
       return { type: 'stale', message: change.message };
   }
 }
+
+/** For a row of a list. The object's own page has the whole text. */
+export const shorten = (text: string): string => cutText(text, 200, '…');

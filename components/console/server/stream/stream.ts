@@ -1,13 +1,15 @@
 /** One server-sent event stream for each tab, which carries all topics of its page (O10.6). */
 import { once, setMaxListeners } from 'node:events';
 import type { ServerResponse } from 'node:http';
-import { PING_MS } from '../../protocol.js';
 import type { StreamMessage, Topic, TopicMessage, TopicType } from '../../protocol.js';
 import type { Location } from '../cluster/kinds.js';
 import type { UserContext } from '../context.js';
 import { HttpError, toHttpError, type Exchange } from '../http.js';
-import { streamLog, streamPlanText } from '../terraform/topics.js';
+import { streamLog, streamPlanText, whileUnavailable } from '../terraform/topics.js';
+import { streamApplications } from './applications.js';
 import { streamEvents } from './events.js';
+import { streamGroup } from './group.js';
+import { listenToApiServer } from './heartbeat.js';
 import { streamJobLog } from './job-log.js';
 import { streamList } from './list.js';
 import { streamMoves } from './moves.js';
@@ -18,16 +20,19 @@ import type { TopicSource } from './source.js';
 
 const SOURCES: Readonly<Record<TopicType, TopicSource>> = {
   list: streamList,
+  unowned: streamList,
+  applications: streamApplications,
+  group: streamGroup,
   moves: streamMoves,
   runs: streamRuns,
   site: streamSite,
   object: streamObject,
   events: streamEvents,
-  plan: streamPlanText,
-  log: streamLog,
+  plan: whileUnavailable(streamPlanText),
+  log: whileUnavailable(streamLog),
   'job-log': streamJobLog,
 };
-const NAMELESS_TYPES = new Set(['list', 'moves', 'runs', 'site']);
+const NAMELESS_TYPES = new Set(['list', 'unowned', 'applications', 'moves', 'runs', 'site']);
 
 /** The overview has a topic for each kind of each operator. */
 const MAX_TOPICS = 64;
@@ -57,13 +62,11 @@ export function createStreamHandler(): (user: UserContext, exchange: Exchange) =
     // The second header keeps nginx from buffering.
     response.writeHead(200, { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
     const ping = (): void => void response.write(formatMessage({ type: 'ping', now: user.api.now() }));
-    const timer = setInterval(ping, PING_MS);
     ping();
     await Promise.all([
-      once(stop.signal, 'abort'),
+      beat(user, names, { response, stop, ping }),
       ...names.map((name) => pump(user, name, { response, stop, ping })),
     ]);
-    clearInterval(timer);
     forgetSession();
     open.delete(response);
     response.end();
@@ -76,6 +79,24 @@ interface Connection {
   response: ServerResponse;
   stop: AbortController;
   ping: () => void;
+}
+
+/** Pings for as long as the API server answers, and ends when the stream does. */
+async function beat(
+  { api }: UserContext,
+  topics: readonly string[],
+  { response, stop, ping }: Connection,
+): Promise<void> {
+  let wasSilent = false;
+  for await (const message of listenToApiServer(api, stop.signal)) {
+    if (stop.signal.aborted) return;
+    if (message !== undefined)
+      for (const topic of topics) response.write(formatMessage({ type: 'stale', message, topic }));
+    // The page reconnects, and gets all its topics again.
+    else if (wasSilent) stop.abort();
+    else ping();
+    wasSilent ||= message !== undefined;
+  }
 }
 
 /** Sends the messages of one topic until it or the stream ends. Never rejects. */

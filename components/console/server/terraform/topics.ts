@@ -15,9 +15,11 @@ import {
 import type { LogLine, LogState, PlanTextState, TopicMessage } from '../../protocol.js';
 import { followObject } from '../cluster/follow.js';
 import { HttpError, notFound } from '../http.js';
-import type { TopicRequest } from '../stream/source.js';
+import type { TopicRequest, TopicSource } from '../stream/source.js';
 
 const POLL_MS = 1000;
+const RETRY_MS = 3000;
+const UNAVAILABLE = 'StateServerUnavailable';
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 
 interface StateServer {
@@ -34,12 +36,8 @@ async function openStateServer(
 ): Promise<StateServer> {
   if (topic.group !== TERRAFORM_GROUP || location.kind.kind !== 'TerraformRun')
     throw notFound('Only a Terraform run has a plan and a log.');
-  const refuse = (cause: string): HttpError =>
-    new HttpError(
-      403,
-      'NoStateServerAccess',
-      `${cause}. Run: drover tf ${command} ${topic.name} -n ${topic.namespace}`,
-    );
+  const refuse = (cause: string, reason = 'NoStateServerAccess'): HttpError =>
+    new HttpError(403, reason, `${cause}. Run: drover tf ${command} ${topic.name} -n ${topic.namespace}`);
   if (user.stateServer === undefined)
     throw refuse("The console has no --iac-server-url, which the chart's value server.logApiTokens sets");
   const { url, ca, token, identity } = await user
@@ -55,7 +53,8 @@ async function openStateServer(
   });
   const read: StateServer['read'] = (path) =>
     requests.bytes(path, MAX_RESPONSE_BYTES).catch((error: unknown) => {
-      if (error instanceof ServerUnavailable) throw refuse(`drover-server is unavailable: ${error.message}`);
+      if (error instanceof ServerUnavailable)
+        throw refuse(`drover-server is unavailable: ${error.message}`, UNAVAILABLE);
       if (!(error instanceof ServerRefused)) throw error;
       if (error.status === 404) return undefined;
       const hint =
@@ -66,6 +65,19 @@ async function openStateServer(
     });
   return { read, identity, close: () => requests.close() };
 }
+
+/** Repeats a topic until drover-server is back. The rest of the page stays live meanwhile, so that the run can be cancelled. */
+export const whileUnavailable = (source: TopicSource): TopicSource =>
+  async function* (request) {
+    for (; ; await sleep(RETRY_MS, undefined, { signal: request.signal })) {
+      try {
+        return yield* source(request);
+      } catch (error) {
+        if (!(error instanceof HttpError) || error.reason !== UNAVAILABLE) throw error;
+        yield { type: 'refused', problem: { reason: error.reason, message: error.message } };
+      }
+    }
+  };
 
 export async function* streamPlanText(request: TopicRequest): AsyncGenerator<TopicMessage<PlanTextState>> {
   const { user, topic, location, signal } = request;

@@ -1,6 +1,57 @@
 /** The sentences with which view models explain an operation or a choice. `{}` stands for a value, which is kept. */
 export const CHINESE_EXPLANATIONS: Readonly<Record<string, string>> = {
+  // What is true after a run
+  'Execution "{}" has reverted this run.': '执行“{}”已回滚本次执行。',
+  'Execution "{}" has moved back since this run.': '本次执行之后，执行“{}”已经切回。',
+  'Execution "{}" has continued this run, and shows what is true now.':
+    '执行“{}”已接续本次执行，当前状态以它为准。',
+  'The run is being cancelled.': '正在取消执行。',
+  'The run has no answer from {}, and waits for as long as its steps allow.':
+    '{} 没有响应，执行会在各步骤的时限内等待。',
+  'The run has no answer from {}, so wait or, if that is lost, continue as an emergency.':
+    '{} 没有响应：请等待；如果它已失效，请以紧急模式继续。',
+  'Stage "{}" is running, and nothing waits for you.': '阶段“{}”正在运行，无需你处理。',
+  'The recovery is done, but {} did not answer, so its steps are owed until it is back and caught up.':
+    '恢复已完成，但 {} 没有响应，那里的步骤要等它恢复后补做。',
+  'The recovery is done, but it owes steps that failed, so fix their cause and catch up.':
+    '恢复已完成，但有步骤失败：请排除原因后补做。',
+  'The run has succeeded, but not without the problems that follow.': '执行成功，但存在以下问题。',
+  'The owed steps are settled, and nothing is left to do.': '欠下的步骤已处理完毕，无需其他操作。',
+  'The run has succeeded, and nothing is left to do.': '执行成功，无需其他操作。',
+  'The run was cancelled with changes in place, so continue it or revert it.':
+    '执行已取消，但已有更改生效：请继续执行或回滚。',
+  'The run was cancelled, and has left no change.': '执行已取消，没有留下任何更改。',
+  'The run failed at "{}" with changes in place, so fix the cause and continue it, or revert it.':
+    '执行在“{}”失败，且已有更改生效：请排除原因后继续执行，或者回滚。',
+  'The run failed at "{}" and has left no change, so fix the cause and run it again.':
+    '执行在“{}”失败，没有留下任何更改：请排除原因后再次执行。',
+
+  // Moving applications
+  'The old one is stopped first, and nothing is lost.': '先停止原站点，不会丢失数据。',
+  'The old site need not answer.': '不要求原站点响应。',
+  'Writes that the new one lacks are lost.': '新站点尚未收到的写入将会丢失。',
+  'It moves to {}.': '切换到 {}。',
+  'Its unfinished move to {} goes on.': '继续未完成的切换，目标为 {}。',
+  'Its planned move to {} is stopped, and goes on as an emergency.':
+    '停止前往 {} 的计划内切换，并以紧急模式继续。',
+  'It is at {} already.': '已经在 {}。',
+  'It is moving already.': '正在切换。',
+  'Its other site, {}, does not answer.': '它的另一个站点 {} 没有响应。',
+  'Only an emergency move can leave {}, which does not answer.': '{} 没有响应，因此只能紧急切换。',
+  'Its sites have not been checked lately, so check them first.': '它的站点最近未经检查，请先检查。',
+  'A planned move is refused for this gap: {}': '计划内切换会因此缺口被拒绝：{}',
+  'Its approval asks for values, so answer it on the page of its run.':
+    '它的审批需要填写取值，请在其执行页面上处理。',
+  'Both of its sites are read now.': '立即读取它的两个站点。',
+  'You need the verb {} on {}.': '你需要 {} 权限，资源为 {}。',
+  '{} has the data up to {} ({} old, RPO {}), and newer writes may be lost':
+    '{} 的数据截至 {} （延迟 {}，RPO {}），之后的写入可能丢失',
+  '{} has the data up to {} ({} old), and newer writes may be lost':
+    '{} 的数据截至 {} （延迟 {}），之后的写入可能丢失',
+  'the age of the data at {} is unknown ({})': '{} 的数据延迟未知（{}）',
+
   // Starting a plan
+  'What the last run wrote is read again now.': '立即重新读取上次执行写入的内容。',
   'The plan runs now and changes its real targets.': '预案立即执行，并修改真实目标。',
   'The plan runs inside its fence and then undoes its changes.': '预案在隔离范围内执行，随后撤销所做的修改。',
   'Every action is checked by dry run, and nothing is changed.': '以试运行方式检查每个动作，不做任何修改。',
@@ -77,7 +128,8 @@ export const CHINESE_EXPLANATIONS: Readonly<Record<string, string>> = {
     '即使丢失的执行可能已自动回滚，或 finally 阶段已经运行，仍然继续。',
   'After a takeover, let the remaining actions without a target write to this cluster.':
     '接管之后，允许其余未指定 target 的动作写入本集群。',
-  'A new execution does the tolerated steps that you choose.': '新的执行补做你所选的、曾被容忍失败的步骤。',
+  'A new execution does all owed stops that you do not skip, and the other steps that you choose.':
+    '新的执行会补做你未跳过的所有停止步骤，以及你选择的其他步骤。',
   'It undoes nothing, even if they fail.': '即使这些步骤失败，也不做任何撤销。',
   'Run it again, although it may have taken effect.': '即使它可能已经生效，仍然重新运行。',
   'Go on without it.': '跳过它并继续。',
@@ -122,6 +174,10 @@ export const CHINESE_EXPLANATIONS: Readonly<Record<string, string>> = {
     '即使执行已放弃的目标没有响应，Drover 也可以回滚。',
 
   // Terraform
+  'the plan ({} to create, {} to change, {} to destroy) needs an approval from an approver of workspace "{}"':
+    '计划（新增 {}，变更 {}，销毁 {}）需要工作区“{}”的审批人批准',
+  'Plan {} ({} to create, {} to change, {} to destroy) is applied as soon as it has all approvals.':
+    '计划 {}（新增 {}，变更 {}，销毁 {}）获得全部批准后立即应用。',
   'Plan {} is applied as soon as it has all approvals.': '计划 {} 获得全部批准后立即应用。',
   'It destroys {} resource.': '它将销毁 {} 个资源。',
   'It destroys {} resources.': '它将销毁 {} 个资源。',

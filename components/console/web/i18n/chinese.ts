@@ -19,6 +19,8 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   InvalidToken: '令牌不能包含空格。请只粘贴令牌本身。',
   InvalidSession: '会话 Cookie 无效。请重新登录。',
   SessionEnded: '会话已结束。请重新登录。',
+  SessionExpired: '会话或其令牌已过期。请重新登录。',
+  OtherUser: '此浏览器已以另一位用户登录，因此未发送任何请求。',
   InvalidLink: '登录链接不完整，或属于另一个控制台。请运行 "drover console" 获取新链接。',
   LinkExpired: '登录链接已过期。请运行 "drover console" 获取新链接。',
   LinkUsed: '登录链接已被使用。请运行 "drover console" 获取新链接。',
@@ -35,11 +37,32 @@ const EFFECTS: Readonly<Record<string, string>> = {
   Undone: '已撤销',
 };
 
+const TERRAFORM_STAGES: Readonly<Record<string, string>> = {
+  pending: '排队',
+  fetching: '获取配置',
+  pre_plan_run_tasks: '计划前任务',
+  init: '初始化',
+  planning: '计划',
+  saving_plan: '保存计划',
+  post_plan_run_tasks: '计划后任务',
+  apply_pending: '审批',
+  pre_apply_run_tasks: '应用前任务',
+  restoring_plan: '恢复计划',
+  applying: '应用',
+  saving_state: '保存状态',
+  post_apply_run_tasks: '应用后任务',
+};
+
 export const CHINESE: Dictionary = {
   kindTitle: (kind) => lookUp(CHINESE_TERMS, kind) ?? kind,
   term: (text) => lookUp(CHINESE_TERMS, text) ?? ENGLISH.term(text),
   explain: explainInChinese,
-  phase: (text) => lookUp(CHINESE_TERMS, text) ?? ENGLISH.phase(text),
+  phase: (text) =>
+    lookUp(CHINESE_TERMS, text) ??
+    lookUp(CHINESE_TERMS, ENGLISH.phase(text)) ??
+    lookUp(TERRAFORM_STAGES, text) ??
+    ENGLISH.phase(text),
+  terraformStage: ({ id, name }) => lookUp(TERRAFORM_STAGES, id) ?? name,
   kindName: (kind) => lookUp(CHINESE_TERMS, kind) ?? kind,
   column: (kind, name) =>
     lookUp(CHINESE_TERMS, ENGLISH.column(kind, name)) ??
@@ -118,6 +141,58 @@ export const CHINESE: Dictionary = {
   noApprovalActions: '没有等待审批的动作。',
   noTerraformPlans: '没有等待审批的 Terraform 计划。',
   more: (count) => `另有 ${count} 项`,
+
+  otherPlansReady: '应用之外没有无效或未通过就绪检查的预案。',
+  since: '起始于',
+  checked: '检查于',
+  noSurvey: '上次切换之后，还没有应用读取过它。',
+  activeHere: (count) => `${count} 个应用的活动站点`,
+  alsoRunning: (count) => `另有 ${count} 个也在此运行`,
+  dataAge: '数据延迟',
+  noData: '无数据',
+  checkSite: (site) => `检查 ${site}`,
+  checkNow: '立即检查',
+  moveTo: (site) => `切换到 ${site}`,
+  moveAllFrom: (site) => `全部切离 ${site}`,
+  movesAwayFrom: (site) => `切离 ${site} 的进度`,
+  moveRest: '切换其余应用',
+  cancelAll: '全部取消',
+  approveAll: '全部批准',
+  noSuchSite: (site) => `这里没有应用使用站点 ${site}。`,
+  movedOf: (moved, all, site) => `${all} 个应用中有 ${moved} 个已不在 ${site}。`,
+  stopsOwed: (count, site) => `其中 ${count} 个尚未在那里停止，${site} 恢复响应后 Drover 会再次尝试。`,
+  stopOwed: '原站点尚待停止。',
+  awaitApproval: (count, stage) =>
+    `${count} 个切换${stage === '' ? '等待批准后开始' : `在阶段“${stage}”等待批准`}。`,
+  groupStages: {
+    failed: '失败',
+    cancelled: '已取消',
+    waiting: '等待中',
+    running: '运行中',
+    'not started': '未切换',
+    moved: '已切换',
+  },
+  groupTitles: {
+    move: (site, application) =>
+      `将${application === undefined ? '所有应用' : ` ${application} `}切离 ${site}`,
+    approve: (site) => `批准切离 ${site} 的操作`,
+    cancel: (site) => `取消切离 ${site} 的操作`,
+    check: (site, application) => `检查 ${application ?? site}`,
+  },
+  groupButtons: {
+    move: (count) => `切换 ${count} 个应用`,
+    approve: (count) => `批准 ${count} 个切换`,
+    cancel: (count) => `取消 ${count} 个切换`,
+    check: () => '立即检查',
+  },
+  siteIsSilent: (site) => `${site} 在上次检查时没有响应，因此只能紧急切换。`,
+  emptyGroup: '目前没有适用的应用。',
+  included: (count) => `包含：${count}`,
+  leftOut: (count) => `不包含：${count}`,
+  atRisk: '可能丢失或遗漏的内容',
+  sendingRequests: (count) => `正在发送 ${count} 个请求。关闭本页后仍会继续。`,
+  sentRequests: (sent, all) => `${all} 个请求中有 ${sent} 个已被接受。`,
+  changedMeanwhile: (count) => `${count} 个在打开对话框之后发生了变化，因此未发送。`,
 
   name: '名称',
   created: '创建时间',

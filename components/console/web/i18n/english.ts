@@ -1,5 +1,6 @@
+import { countOf } from '../../../../api/core/text.js';
 import type { Tone } from '../../../../api/core/view/model.js';
-import type { JobLogGap, Problem } from '../../protocol.js';
+import type { GroupRow, GroupSelection, JobLogGap, Problem } from '../../protocol.js';
 
 /** Reads only own entries, because the key can be a user's text, such as "constructor". */
 export const lookUp = (entries: Readonly<Record<string, string>>, key: string): string | undefined =>
@@ -125,6 +126,7 @@ export const ENGLISH = {
   kindName: (kind: string): string => lookUp(KIND_NAMES, kind) ?? kind,
   column: (kind: string, name: string): string =>
     lookUp(COLUMNS, `${kind} ${name}`) ?? lookUp(TERMS, name) ?? toWords(name),
+  terraformStage: ({ name }: { id: string; name: string }): string => name,
   effects: (effect: string): string => lookUp(EFFECTS, effect) ?? effect,
   problem: ({ reason, message }: Problem): string =>
     message ||
@@ -207,6 +209,63 @@ export const ENGLISH = {
   noApprovalActions: 'No action is waiting for approval.',
   noTerraformPlans: 'No Terraform plan is waiting for approval.',
   more: (count: number): string => `and ${count} more`,
+
+  otherPlansReady: 'No plan outside an application is invalid or has failed a readiness check.',
+  since: 'Since',
+  checked: 'Checked',
+  noSurvey: 'No application has read it since its last move.',
+  activeHere: (count: number): string => `The active site of ${countOf(count, 'application')}`,
+  alsoRunning: (count: number): string => `${count} more also run here`,
+  dataAge: 'Data age',
+  noData: 'No data',
+  checkSite: (site: string): string => `Check ${site}`,
+  checkNow: 'Check now',
+  moveTo: (site: string): string => `Move to ${site}`,
+  moveAllFrom: (site: string): string => `Move all from ${site}`,
+  movesAwayFrom: (site: string): string => `Moves from ${site}`,
+  moveRest: 'Move the rest',
+  cancelAll: 'Cancel all',
+  approveAll: 'Approve all',
+  noSuchSite: (site: string): string => `No application here has the site ${site}.`,
+  movedOf: (moved: number, all: number, site: string): string =>
+    `${moved} of ${countOf(all, 'application')} ${moved === 1 ? 'is' : 'are'} away from ${site}.`,
+  stopsOwed: (count: number, site: string): string =>
+    `${count} could not be stopped there yet, which Drover tries again when ${site} answers.`,
+  stopOwed: 'The stop of the old site is owed.',
+  awaitApproval: (count: number, stage: string): string =>
+    `${countOf(count, 'move')} ${count === 1 ? 'waits' : 'wait'} for approval ${stage === '' ? 'to start' : `in stage "${stage}"`}.`,
+  groupStages: {
+    failed: 'failed',
+    cancelled: 'cancelled',
+    waiting: 'waiting',
+    running: 'running',
+    'not started': 'not moved',
+    moved: 'moved',
+  } satisfies Record<GroupRow['stage'], string>,
+  groupTitles: {
+    move: (site, application): string => `Move ${application ?? 'all applications'} from ${site}`,
+    approve: (site): string => `Approve the moves from ${site}`,
+    cancel: (site): string => `Cancel the moves from ${site}`,
+    check: (site, application): string => `Check ${application ?? site}`,
+  } as Record<GroupSelection['action'], (site: string, application: string | undefined) => string>,
+  groupButtons: {
+    move: (count): string => `Move ${countOf(count, 'application')}`,
+    approve: (count): string => `Approve ${countOf(count, 'move')}`,
+    cancel: (count): string => `Cancel ${countOf(count, 'move')}`,
+    check: (): string => 'Check now',
+  } as Record<GroupSelection['action'], (count: number) => string>,
+  siteIsSilent: (site: string): string =>
+    `${site} did not answer at its last check, so only an emergency move can leave it.`,
+  emptyGroup: 'This applies to no application now.',
+  included: (count: number): string => `Included: ${count}`,
+  leftOut: (count: number): string => `Left out: ${count}`,
+  atRisk: 'What may be lost or left behind',
+  sendingRequests: (count: number): string =>
+    `Sending ${countOf(count, 'request')}. They go on if you close this page.`,
+  sentRequests: (sent: number, all: number): string =>
+    `${sent} of ${countOf(all, 'request')} ${sent === 1 ? 'was' : 'were'} accepted.`,
+  changedMeanwhile: (count: number): string =>
+    `${count} changed after the dialog had opened, so nothing was sent for them.`,
 
   name: 'Name',
   created: 'Created',

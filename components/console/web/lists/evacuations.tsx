@@ -5,9 +5,9 @@ import type { ConsoleKind, MoveRow } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { useNow } from '../state/clock.js';
 import { useLiveTopics } from '../state/live.js';
-import { useNamespace } from '../state/session.js';
+import { useNamespace } from '../state/namespace.js';
 import { Card } from '../ui/layout.js';
-import { StatusIcon } from '../ui/status.js';
+import { Totals } from './totals.js';
 import { listTopic } from './use-rows.js';
 
 type Stage = NonNullable<MoveRow['departure']>['stage'];
@@ -64,19 +64,10 @@ function EvacuationCard({
       title={t.movesFrom(cluster)}
       aside={staying > 0 && <span className="muted">{t.stayOn(staying, cluster)}</span>}
     >
-      <div className="evacuation padded">
-        <div className="meter success">
-          <i style={{ width: `${(100 * count('available')) / stages.length}%` }} />
-        </div>
-        {STAGES.map(([stage, tone]) => (
-          <span key={stage} className="status">
-            <StatusIcon tone={count(stage) === 0 ? 'idle' : tone} />
-            <span>
-              <b>{count(stage)}</b> {t.moveStages[stage]}
-            </span>
-          </span>
-        ))}
-      </div>
+      <Totals
+        share={count('available') / stages.length}
+        counts={STAGES.map(([stage, tone]) => [count(stage), t.moveStages[stage], tone])}
+      />
     </Card>
   );
 }

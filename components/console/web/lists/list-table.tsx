@@ -6,13 +6,11 @@ import { useText } from '../i18n/language.js';
 import { useQueryValue } from '../ui/query.js';
 import { Empty } from '../ui/states.js';
 import { describeStatus, Status, Tag } from '../ui/status.js';
-import { Value } from '../ui/text.js';
+import { LongText } from '../ui/text.js';
 import { RelativeTime } from '../ui/time.js';
-import { useWindowed } from '../ui/windowed.js';
 import { findPhaseColumn, toRows, type Row } from './rows.js';
+import { WindowedTable } from './windowed-table.js';
 
-/** As in the style sheet. */
-const ROW_HEIGHT = 44;
 /** The columns of `-o wide` that are worth their width here. */
 const WIDE_COLUMNS = new Set(['Run-Mode', 'Waiting', 'Recovery-Ready', 'progression']);
 /** The badge of an execution shows these. */
@@ -36,7 +34,6 @@ export function ListTable({ kind, state, showsNamespace, where }: Props): ReactN
   );
   // Matching translates every row, which is too much for each step of a scroll.
   const rows = useMemo(() => all.filter((row) => matches(t, row, filter)), [all, t, filter]);
-  const { setScroller, visible, before, after } = useWindowed(rows, ROW_HEIGHT);
   if (all.length === 0) return <Empty title={t.emptyList}>{t.emptyListHint(kind.kind)}</Empty>;
   const phaseColumn = findPhaseColumn(state);
   const columns = state.columns
@@ -57,56 +54,33 @@ export function ListTable({ kind, state, showsNamespace, where }: Props): ReactN
     t.created,
   ];
   return (
-    <>
-      <div className="toolbar">
-        <input
-          type="search"
-          aria-label={t.filter}
-          placeholder={t.filter}
-          value={filter}
-          onChange={({ target }) => setFilter(target.value)}
-        />
-        <span className="muted">{t.rowCount(rows.length, all.length)}</span>
-      </div>
-      <div className="scroll list" ref={setScroller}>
-        <table aria-rowcount={rows.length + 1}>
-          <thead>
-            <tr>
-              {headings.map((heading, index) => (
-                <th key={index}>{heading}</th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            <tr aria-hidden style={{ height: before }} />
-            {visible.map(([row, index]) => (
-              <tr key={row.uid} aria-rowindex={index + 2}>
-                <td>
-                  <Link href={row.path} title={row.name}>
-                    {row.name}
-                  </Link>{' '}
-                  <Tag text={row.badge} />
-                </td>
-                {phaseColumn !== undefined && (
-                  <td>
-                    <Status tone={row.tone} phase={row.phase} />
-                  </td>
-                )}
-                {showsNamespace && <td>{row.namespace}</td>}
-                {columns.map((name) => (
-                  <td key={name} title={row.cells[name]}>
-                    <Value text={describeCell(t, name, row.cells[name])} />
-                  </td>
-                ))}
-                <td className="muted">{row.created !== undefined && <RelativeTime at={row.created} />}</td>
-              </tr>
-            ))}
-            <tr aria-hidden style={{ height: after }} />
-          </tbody>
-        </table>
-        {rows.length === 0 && <Empty title={t.noMatch} />}
-      </div>
-    </>
+    <WindowedTable
+      {...{ rows, filter, setFilter, headings }}
+      total={all.length}
+      keyOf={({ uid }) => uid}
+      render={(row) => (
+        <>
+          <td>
+            <Link href={row.path} title={row.name}>
+              {row.name}
+            </Link>{' '}
+            <Tag text={row.badge} />
+          </td>
+          {phaseColumn !== undefined && (
+            <td>
+              <Status tone={row.tone} phase={row.phase} />
+            </td>
+          )}
+          {showsNamespace && <td>{row.namespace}</td>}
+          {columns.map((name) => (
+            <td key={name} title={row.cells[name]}>
+              <LongText text={describeCell(t, name, row.cells[name])} />
+            </td>
+          ))}
+          <td className="muted">{row.created !== undefined && <RelativeTime at={row.created} />}</td>
+        </>
+      )}
+    />
   );
 }
 

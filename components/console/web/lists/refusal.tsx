@@ -1,9 +1,9 @@
 /** What a page shows in place of a list that the user may not read. */
 import { useEffect, useState, type ReactNode } from 'react';
-import type { NamespaceAccess, Problem } from '../../protocol.js';
+import type { ConsoleKind, NamespaceAccess, Problem } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { getJson } from '../state/api.js';
-import { selectNamespace, useNamespace } from '../state/session.js';
+import { selectNamespace, useNamespace } from '../state/namespace.js';
 import { createStore, useStore } from '../state/store.js';
 import { Card } from '../ui/layout.js';
 import { Loading, Notice } from '../ui/states.js';
@@ -80,7 +80,7 @@ function NamespaceQuestion(): ReactNode {
 
 /** Renders a page of several lists, unless none could be read, and names those that are missing. */
 export function WhenListed({
-  lists: { refused, kindCount },
+  lists: { refused, kinds },
   children,
 }: {
   lists: CombinedRows;
@@ -90,8 +90,11 @@ export function WhenListed({
   const namespace = useNamespace();
   const isForbidden = ({ problem }: CombinedRows['refused'][number]): boolean =>
     problem.reason === 'Forbidden';
-  const lacksRuns = refused.find((one) => isForbidden(one) && one.kind.kind === 'DRPlanExecution');
-  if (lacksRuns !== undefined && refused.length === kindCount)
+  const isRunKind = ({ kind }: ConsoleKind): boolean => kind === 'DRPlanExecution' || kind === 'TerraformRun';
+  const closed = refused.filter((one) => isForbidden(one) && isRunKind(one.kind));
+  // A user who may read the runs of one system is in the right place.
+  const lacksRuns = closed.length === kinds.filter(isRunKind).length ? closed[0] : undefined;
+  if (lacksRuns !== undefined && refused.length === kinds.length)
     return <ListRefusal key={namespace} problem={lacksRuns.problem} />;
   const titles = (some: CombinedRows['refused']): string =>
     some.map(({ kind }) => t.kindTitle(kind.kind)).join(', ');

@@ -7,6 +7,7 @@ import { useNow } from '../state/clock.js';
 import { Card } from '../ui/layout.js';
 import { Empty, Loading } from '../ui/states.js';
 import { Status, Tag } from '../ui/status.js';
+import { LongText } from '../ui/text.js';
 import { formatElapsed, RelativeTime } from '../ui/time.js';
 import type { Row } from './rows.js';
 import type { CombinedRows } from './use-rows.js';
@@ -80,6 +81,7 @@ function RowItem({
     ...waits.slice(0, FIRST_WAITS).map(({ message }) => message),
     ...(cause === undefined ? [] : [cause]),
     ...(cells['Effects-Hold'] === 'False' ? [cells.Effects] : []),
+    ...(cells.Phase === 'Ready' && cells['Recovery-Ready'] === 'False' ? [cells.Readiness] : []),
   ];
   const time =
     kind.isTaskFlow || LONG_LIVED_KINDS.has(kind.kind) ? undefined : (cells.Next ?? ended ?? created);
@@ -89,7 +91,9 @@ function RowItem({
         <Link href={path}>{name}</Link> <Tag text={badge} />
         <small>{facts.join(' · ')}</small>
         {notes.map((note, index) => (
-          <p key={index}>{note}</p>
+          <p key={index}>
+            <LongText text={note ?? ''} />
+          </p>
         ))}
         {waits.length > FIRST_WAITS && <small>{t.more(waits.length - FIRST_WAITS)}</small>}
       </div>

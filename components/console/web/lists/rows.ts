@@ -36,7 +36,8 @@ const TONES: readonly (readonly [RegExp, Tone])[] = [
 function toneOf({ isTaskFlow }: ConsoleKind, phase: string, cells: ListRow['cells']): Tone {
   if (cells.Waiting !== undefined || cells.stuck === 'True') return 'waiting';
   if (isTaskFlow && HOLDS.has(cells.Reason ?? '')) return 'waiting';
-  if (phase === 'Ready' && cells['Recovery-Ready'] === 'False') return 'failure';
+  if (phase === 'Ready' && cells['Recovery-Ready'] === 'False')
+    return cells['Emergency-Ready'] === 'True' ? 'warning' : 'failure';
   if (cells['Effects-Hold'] === 'False') return 'warning';
   // Operators use this word for an object at rest, and name the flow while one runs.
   if (isTaskFlow && phase === 'running') return 'success';
@@ -48,7 +49,8 @@ function toneOf({ isTaskFlow }: ConsoleKind, phase: string, cells: ListRow['cell
 function describePhase(column: string | undefined, cells: ListRow['cells']): string {
   const value = cells[column ?? ''] ?? '';
   if (cells.Waiting !== undefined) return 'Waiting';
-  if (value === 'Ready' && cells['Recovery-Ready'] === 'False') return 'Not ready for a recovery';
+  if (value === 'Ready' && cells['Recovery-Ready'] === 'False')
+    return cells['Emergency-Ready'] === 'True' ? 'Ready only for an emergency' : 'Not ready for a recovery';
   if (value === 'True') return column ?? '';
   return value === 'False' ? `Not ${column?.toLowerCase()}` : value;
 }

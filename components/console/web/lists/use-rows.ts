@@ -1,11 +1,11 @@
 import type { ConsoleKind, Problem, Topic } from '../../protocol.js';
 import { useLiveTopics } from '../state/live.js';
-import { useNamespace } from '../state/session.js';
+import { useNamespace } from '../state/namespace.js';
 import { toRows, type Row } from './rows.js';
 
 export interface CombinedRows {
   rows: Row[];
-  kindCount: number;
+  kinds: readonly ConsoleKind[];
   loading: ConsoleKind[];
   refused: { kind: ConsoleKind; problem: Problem }[];
 }
@@ -21,10 +21,15 @@ export const listTopic = (
   name: '',
 });
 
-/** Returns the rows of several kinds in the selected namespace. */
+/** Returns the rows of several kinds in the selected namespace. An application speaks for its own plans. */
 export function useCombinedRows(kinds: readonly ConsoleKind[]): CombinedRows {
   const namespace = useNamespace();
-  const lists = useLiveTopics(kinds.map((kind) => listTopic(kind, namespace)));
+  const lists = useLiveTopics(
+    kinds.map((kind) => ({
+      ...listTopic(kind, namespace),
+      type: kind.kind === 'DRPlan' ? ('unowned' as const) : ('list' as const),
+    })),
+  );
   const runKinds = kinds.filter(({ kind }) => kind === 'DRPlanExecution');
   const [runs] = useLiveTopics<'runs'>(
     runKinds.map((kind) => ({ ...listTopic(kind, namespace), type: 'runs' })),
@@ -40,7 +45,7 @@ export function useCombinedRows(kinds: readonly ConsoleKind[]): CombinedRows {
         ? toRows(kinds[index]!, live.state, summaries)
         : [],
     ),
-    kindCount: kinds.length,
+    kinds,
     loading: kinds.filter((_, index) => states[index]?.status === 'loading'),
     refused: states.flatMap((live, index) =>
       live?.status === 'refused' ? { kind: kinds[index]!, problem: live.problem } : [],

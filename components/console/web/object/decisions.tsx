@@ -65,7 +65,7 @@ function Decision({ wait }: { wait: ViewWait }): ReactNode {
           )}
         </h2>
         <p className="sentence">
-          <LongText text={wait.message} />
+          <LongText text={t.explain(wait.message)} />
         </p>
         <FirstItems
           items={listCauses(view, wait.step)}
@@ -128,6 +128,7 @@ export function Problems(): ReactNode {
       render={(problem, index) => (
         <Notice key={index} tone={problem.tone}>
           <ProblemText problem={problem} />
+          {problem.listing !== undefined && <pre className="command">{problem.listing}</pre>}
           <OperationButtons
             operations={operations.filter(({ step }) => step !== undefined && step === problem.step)}
           />

@@ -4,6 +4,7 @@ import { Link, useLocation } from 'wouter';
 import { consolePath, NO_NAMESPACE, type ObjectAddress } from '../../../../api/core/console-path.js';
 import type { ViewInputs } from '../../../../api/core/view/model.js';
 import type { ConsoleKind, OfferedOperation, OperationResult } from '../../protocol.js';
+import { MoveButtons } from '../applications/move-buttons.js';
 import { useText } from '../i18n/language.js';
 import { listPath } from '../lists/rows.js';
 import { OperationButtons } from '../operations/buttons.js';
@@ -21,7 +22,8 @@ import { LongText } from '../ui/text.js';
 import { ObjectContext, useObject } from './context.js';
 import { Decisions, Problems } from './decisions.js';
 import { placeOperations } from './placement.js';
-import { Summary } from './summary.js';
+import { SideBySide } from './records.js';
+import { Details, leadsWithProgress, Summary } from './summary.js';
 import { Tabs } from './tabs.js';
 
 interface Props extends ObjectAddress {
@@ -77,7 +79,13 @@ function LiveObject({
   };
   return (
     <WhenReady live={live}>
-      {(view) => {
+      {(state) => {
+        // The stages of a Terraform run are Drover's own, and those of a plan are its author's.
+        const view =
+          kind.kind === 'TerraformRun'
+            ? { ...state, steps: state.steps.map((step) => ({ ...step, name: t.terraformStage(step) })) }
+            : state;
+        const sites = view.tables?.find(({ id }) => id === 'sites');
         const openDialog = (operation: OfferedOperation, preset?: ViewInputs, omitted?: string[]): void =>
           setDialog({ operation, preset, omitted, uid: view.uid, auditLength: view.audit.length });
         return (
@@ -94,8 +102,10 @@ function LiveObject({
               {sent !== undefined && <RequestResult sent={sent} onClose={() => setSent(undefined)} />}
               <Decisions />
               <Problems />
-              <Summary />
+              {sites !== undefined && <SideBySide table={sites} />}
+              {!leadsWithProgress(kind, view) && <Summary />}
             </Tabs>
+            {leadsWithProgress(kind, view) && <Details />}
             {dialog !== undefined && (
               <OperationDialog {...dialog} onSent={onSent} onClose={() => setDialog(undefined)} />
             )}
@@ -108,9 +118,10 @@ function LiveObject({
 
 function Heading(): ReactNode {
   const t = useText();
-  const { address, view } = useObject();
-  const { message, waits, problems, repeat } = view;
+  const { kind, address, view } = useObject();
+  const { lead, message, waits, problems, repeat } = view;
   const isRepeated =
+    (lead !== undefined && ['Succeeded', 'Running'].includes(view.phase)) ||
     waits.length > 0 ||
     problems.some((problem) => problem.message !== '' && message?.includes(problem.message));
   return (
@@ -120,9 +131,10 @@ function Heading(): ReactNode {
         <Status tone={view.tone} phase={view.headline ?? view.phase} isBadge />
         {view.isDeleting && <Status tone="warning" phase={t.deleting} isBadge />}
         <OperationButtons operations={placeOperations(view).general}>
-          {repeat !== undefined && <RepeatButton repeat={repeat} />}
+          {kind.kind === 'DRApplication' ? <MoveButtons /> : repeat && <RepeatButton repeat={repeat} />}
         </OperationButtons>
       </PageTitle>
+      {lead !== undefined && <p className="sentence">{t.explain(lead)}</p>}
       {message !== undefined && !isRepeated && (
         <p className="muted capitalized">
           <LongText text={message} />

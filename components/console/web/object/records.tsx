@@ -7,7 +7,7 @@ import { useLive } from '../state/live.js';
 import { Card, Table } from '../ui/layout.js';
 import { Empty, WhenReady } from '../ui/states.js';
 import { Status, StatusIcon } from '../ui/status.js';
-import { ExternalLink, LongText, ObjectLink, Value } from '../ui/text.js';
+import { ExternalLink, LongText, ObjectLink } from '../ui/text.js';
 import { Time } from '../ui/time.js';
 import { useObject } from './context.js';
 
@@ -19,13 +19,13 @@ export function ViewTablePanel({ table: { title, columns, rows, note } }: { tabl
       {tone !== undefined && <StatusIcon tone={tone} label={t.tones[tone]} />}
       {link === undefined ? (
         <ExternalLink url={url}>
-          <Value text={first} />
+          <LongText text={first} />
         </ExternalLink>
       ) : (
         <ObjectLink link={link} from={address} />
       )}
     </span>,
-    ...rest.map((text, index) => <Value key={index} text={text} />),
+    ...rest.map((text, index) => <LongText key={index} text={text} />),
   ]);
   return (
     <Card>
@@ -36,6 +36,19 @@ export function ViewTablePanel({ table: { title, columns, rows, note } }: { tabl
       )}
       {note !== undefined && <p className="footnote">{note}</p>}
     </Card>
+  );
+}
+
+/** The sites of an application. All but their names and addresses are Drover's own words. */
+export function SideBySide({ table: { title, columns, rows } }: { table: ViewTable }): ReactNode {
+  const t = useText();
+  const cells = rows.map((row) =>
+    row.cells.map((text, index) => <LongText key={index} text={t.term(text)} />),
+  );
+  return (
+    <div className="card side-by-side">
+      <Table label={t.term(title)} columns={[t.term(columns[0] ?? ''), ...columns.slice(1)]} rows={cells} />
+    </div>
   );
 }
 

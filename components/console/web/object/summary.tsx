@@ -3,11 +3,12 @@ import type { ReactNode } from 'react';
 import { parseDuration } from '../../../../api/core/duration.js';
 import type { Tone, ViewClock } from '../../../../api/core/view/model.js';
 import { formatGoDuration, toMs } from '../../../../api/plan/report/page/format.js';
+import type { ConsoleKind, ObjectState } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { useNow } from '../state/clock.js';
 import { Card, Facts } from '../ui/layout.js';
 import { Status } from '../ui/status.js';
-import { ExternalLink, ObjectLink, Value } from '../ui/text.js';
+import { ExternalLink, LongText, ObjectLink } from '../ui/text.js';
 import { formatElapsed } from '../ui/time.js';
 import { useObject } from './context.js';
 
@@ -19,7 +20,27 @@ const CLOCK_TONES: Readonly<Record<string, Tone>> = {
   Missed: 'failure',
 };
 
-export function Summary(): ReactNode {
+/** During a run of a plan, its stages belong on the first screen, and its details below. */
+export const leadsWithProgress = ({ kind }: ConsoleKind, { steps }: ObjectState): boolean =>
+  kind === 'DRPlanExecution' && steps.length > 0;
+
+/** The clock, beside the details or other content. */
+export function Summary({ children = <Details /> }: { children?: ReactNode }): ReactNode {
+  const { clock, tone, phase } = useObject().view;
+  return (
+    <div className="summary">
+      {clock !== undefined && (
+        <Clock
+          clock={clock}
+          isRunning={['running', 'waiting', 'idle'].includes(tone) || phase === 'Running'}
+        />
+      )}
+      {children}
+    </div>
+  );
+}
+
+export function Details(): ReactNode {
   const t = useText();
   const { view, address } = useObject();
   const urls = [
@@ -30,33 +51,25 @@ export function Summary(): ReactNode {
     ...view.links.map(
       (link) => [t.term(link.label), <ObjectLink key="link" link={link} from={address} />] as const,
     ),
-    ...view.facts.map(({ label, value }) => [t.term(label), <Value key="value" text={value} />] as const),
+    ...view.facts.map(({ label, value }) => [t.term(label), <LongText key="value" text={value} />] as const),
   ];
   return (
-    <div className="summary">
-      {view.clock !== undefined && (
-        <Clock
-          clock={view.clock}
-          isRunning={['running', 'waiting', 'idle'].includes(view.tone) || view.phase === 'Running'}
-        />
-      )}
-      {facts.length + urls.length > 0 && (
-        <Card
-          title={t.details}
-          aside={
-            <span className="urls">
-              {urls.map(({ label, url }, index) => (
-                <span key={index}>
-                  <ExternalLink url={url}>{t.term(label)}</ExternalLink>
-                </span>
-              ))}
-            </span>
-          }
-        >
-          <Facts facts={facts} />
-        </Card>
-      )}
-    </div>
+    facts.length + urls.length > 0 && (
+      <Card
+        title={t.details}
+        aside={
+          <span className="urls">
+            {urls.map(({ label, url }, index) => (
+              <span key={index}>
+                <ExternalLink url={url}>{t.term(label)}</ExternalLink>
+              </span>
+            ))}
+          </span>
+        }
+      >
+        <Facts facts={facts} />
+      </Card>
+    )
   );
 }
 

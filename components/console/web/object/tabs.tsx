@@ -44,18 +44,19 @@ function useTabs(): Tab[] {
   const findKind = (wanted: string) =>
     kinds.find((each) => each.kind === wanted && each.group === kind.group);
   const reports = own === 'DRPlanExecution' ? findKind('DRReport') : undefined;
+  const hasRunbook = own === 'DRPlan' || own === 'DRApplication';
   const tabs: (Tab | false | undefined)[] = [
     view.steps.length > 0 && {
       id: 'progress',
-      title: own === 'DRPlan' ? t.runbook : t.progress,
+      title: hasRunbook ? t.runbook : t.progress,
       content: (
         <>
-          {own === 'DRPlan' ? <Runbook /> : <Progress />}
+          {hasRunbook ? <Runbook /> : <Progress />}
           <Durations />
         </>
       ),
       messages: view.steps.flatMap(({ id, parent, level, message, facts = [] }) =>
-        own === 'DRPlan'
+        hasRunbook
           ? facts.map(({ value }) => value)
           : (level === 'attempt' ? parent : id) === selectedId
             ? message
@@ -72,13 +73,15 @@ function useTabs(): Tab[] {
       ),
     },
     own === 'TerraformRun' && { id: 'plan', title: t.planText, content: <PlanPanel /> },
-    ...(view.tables ?? []).map((table) => ({
-      id: table.id,
-      title: t.term(table.title),
-      count: table.rows.length,
-      content: <ViewTablePanel table={table} />,
-      messages: table.rows.flatMap(({ cells }) => cells),
-    })),
+    ...(view.tables ?? [])
+      .filter(({ id }) => id !== 'sites')
+      .map((table) => ({
+        id: table.id,
+        title: t.term(table.title),
+        count: table.rows.length,
+        content: <ViewTablePanel table={table} />,
+        messages: table.rows.flatMap(({ cells }) => cells),
+      })),
     own === 'TerraformRun' && { id: 'log', title: t.log, content: <LogPanel /> },
     ...(RELATED[own] ?? []).map(({ id, column, kind: name }) => {
       const related = findKind(name);
@@ -113,8 +116,8 @@ export function Tabs({
   const t = useText();
   const { address, view } = useObject();
   const tabs = useTabs();
-  // An approver comes to read the plan.
-  const wanted = selected ?? (view.waits.length > 0 ? 'plan' : undefined);
+  // An approver comes to read the plan, and an application's runbook is for paper.
+  const wanted = selected ?? (view.waits.length > 0 ? 'plan' : 'moves');
   const current = tabs.find(({ id }) => id === wanted) ?? tabs[0]!;
   const nav = useCurrentLinkInView(current.id);
   return (

@@ -101,7 +101,7 @@ function Question({ operation }: { operation: OfferedOperation }): ReactNode {
         <blockquote>
           {texts.map(({ message }, index) => (
             <p key={index} className="capitalized">
-              <LongText text={message} />
+              <LongText text={t.explain(message)} />
             </p>
           ))}
         </blockquote>

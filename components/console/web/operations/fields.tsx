@@ -51,7 +51,11 @@ export function InputField({ input, value, errors, onChange }: FieldProps): Reac
               onChange={() => onChange({ text: choice.value })}
             />
             <span>
-              {choice.value === '' ? t.notSet : <strong>{choice.value}</strong>}{' '}
+              {choice.value === '' ? (
+                t.notSet
+              ) : (
+                <strong>{input.name === 'runMode' ? t.term(choice.value) : choice.value}</strong>
+              )}{' '}
               {t.explain(choice.description)}
             </span>
           </label>

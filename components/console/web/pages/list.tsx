@@ -6,7 +6,8 @@ import { ListTable } from '../lists/list-table.js';
 import { ListRefusal } from '../lists/refusal.js';
 import { listTopic } from '../lists/use-rows.js';
 import { useLive } from '../state/live.js';
-import { useKind, useNamespace } from '../state/session.js';
+import { useNamespace } from '../state/namespace.js';
+import { useKind } from '../state/session.js';
 import { Card, PageTitle } from '../ui/layout.js';
 import { Empty, WhenReady } from '../ui/states.js';
 

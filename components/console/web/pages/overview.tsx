@@ -1,7 +1,11 @@
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
+import { summarizeSites } from '../../../../api/plan/application/sites.js';
 import { toMs } from '../../../../api/plan/report/page/format.js';
 import type { ConsoleKind } from '../../protocol.js';
+import { ApplicationTable } from '../applications/application-table.js';
+import { Sites } from '../applications/sites.js';
+import { useApplications } from '../applications/use-applications.js';
 import { useText } from '../i18n/language.js';
 import { Evacuations } from '../lists/evacuations.js';
 import { selectFailures } from '../lists/failures.js';
@@ -11,9 +15,10 @@ import { compare, type Row } from '../lists/rows.js';
 import { listTopic, useCombinedRows } from '../lists/use-rows.js';
 import { useNow } from '../state/clock.js';
 import { useLiveTopics } from '../state/live.js';
+import { useNamespace } from '../state/namespace.js';
 import { useSession } from '../state/session.js';
 import { PageTitle } from '../ui/layout.js';
-import { Notice } from '../ui/states.js';
+import { Loading, Notice, ProblemNotice } from '../ui/states.js';
 import { formatElapsed } from '../ui/time.js';
 
 const RUN_KINDS = ['DRPlanExecution', 'TerraformRun', 'DRPlacementControl', 'ManagedClusterMigration'];
@@ -33,6 +38,7 @@ export function OverviewPage(): ReactNode {
   );
   const lists = useCombinedRows(kinds);
   const { rows } = lists;
+  const { live, all: applications } = useApplications(useNamespace());
   const now = useNow(60_000);
   const card = (
     title: string,
@@ -48,6 +54,16 @@ export function OverviewPage(): ReactNode {
     <>
       <PageTitle title={t.overview} />
       <SiteNotice plans={kinds.filter(isPlan)} />
+      {live?.status === 'loading' && <Loading />}
+      {live?.status === 'refused' && live.problem.reason !== 'Forbidden' && (
+        <ProblemNotice problem={live.problem} />
+      )}
+      {applications.length > 0 && (
+        <>
+          <Sites sites={summarizeSites(applications, now)} isLive={live?.outage === undefined} />
+          <ApplicationTable all={applications} now={now} />
+        </>
+      )}
       <WhenListed lists={lists}>
         <SilentTargets rows={rows} />
         <div className="columns">
@@ -70,7 +86,7 @@ export function OverviewPage(): ReactNode {
         <div className="columns">
           {card(
             t.notReady,
-            t.allReady,
+            applications.length > 0 ? t.otherPlansReady : t.allReady,
             isPlan,
             rows.filter((row) => isPlan(row.kind) && isNotReady(row)),
           )}

@@ -2,18 +2,20 @@
 import type { ReactNode } from 'react';
 import { Link, useLocation } from 'wouter';
 import type { ConsoleKind } from '../../protocol.js';
+import { OrderNotice } from '../applications/orders.js';
 import { selectLanguage, useLanguage, useText } from '../i18n/language.js';
 import { useOwnNamespaces } from '../lists/refusal.js';
 import { listPath } from '../lists/rows.js';
 import { useNow } from '../state/clock.js';
 import { useOutage } from '../state/live.js';
-import { selectNamespace, useNamespace, useSession } from '../state/session.js';
+import { selectNamespace, useNamespace, useNamespaceInAddress } from '../state/namespace.js';
+import { useSession } from '../state/session.js';
 import { Notice } from '../ui/states.js';
 import { formatElapsed } from '../ui/time.js';
 import { useCurrentLinkInView } from '../ui/current-link.js';
 
 const SECTIONS = {
-  recovery: ['DRPlanExecution', 'DRPlan', 'DRApplication', 'DRTrigger', 'DRReport'],
+  recovery: ['DRApplication', 'DRPlanExecution', 'DRPlan', 'DRTrigger', 'DRReport'],
   terraform: ['TerraformRun', 'Workspace'],
   clusters: ['DRPlacementControl', 'ManagedClusterMigration'],
 } as const;
@@ -39,6 +41,7 @@ export function LanguageButton(): ReactNode {
 export function Shell({ children }: { children: ReactNode }): ReactNode {
   const t = useText();
   const { user, cluster } = useSession();
+  useNamespaceInAddress();
   return (
     <div className="shell">
       <a className="skip" href="#content">
@@ -60,6 +63,7 @@ export function Shell({ children }: { children: ReactNode }): ReactNode {
       <Navigation />
       <main id="content" tabIndex={-1}>
         <OutageNotice />
+        <OrderNotice />
         {children}
       </main>
     </div>

@@ -26,6 +26,8 @@ const topics = createStore<ReadonlyMap<string, Live<unknown>>>(new Map());
 const users = new Map<string, number>();
 let stream: { key: string; stop: AbortController } | undefined;
 let timer: ReturnType<typeof setTimeout> | undefined;
+/** When the API server was last known to answer. */
+let heardAt: number | undefined;
 
 function reduce(live: Live<unknown>, message: TopicMessage): Live<unknown> {
   switch (message.type) {
@@ -44,7 +46,7 @@ function reduce(live: Live<unknown>, message: TopicMessage): Live<unknown> {
 
 const withOutage = (live: Live<unknown>, problem: Problem): Live<unknown> => ({
   ...live,
-  outage: { since: live.outage?.since ?? readClock(), problem },
+  outage: { since: live.outage?.since ?? heardAt ?? readClock(), problem },
 });
 
 function update(change: (live: Live<unknown>, topic: string) => Live<unknown>): void {
@@ -54,8 +56,10 @@ function update(change: (live: Live<unknown>, topic: string) => Live<unknown>): 
 }
 
 function onMessage(message: StreamMessage): void {
-  if (message.type === 'ping') setServerTime(message.now);
-  else update((live, topic) => (topic === message.topic ? reduce(live, message) : live));
+  if (message.type !== 'ping')
+    return update((live, topic) => (topic === message.topic ? reduce(live, message) : live));
+  setServerTime(message.now);
+  heardAt = readClock();
 }
 
 const onOutage = (problem: Problem): void => update((live) => withOutage(live, problem));

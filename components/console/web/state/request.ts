@@ -1,5 +1,6 @@
 /** One request to the console's server. */
-import { WRITE_HEADER, type Problem } from '../../protocol.js';
+import { USER_HEADER, WRITE_HEADER, type Problem } from '../../protocol.js';
+import { createStore } from './store.js';
 
 export type Reply<T> = { ok: true; value: T } | { ok: false; status: number; problem: Problem };
 
@@ -24,8 +25,15 @@ export async function sendRequest<T>(path: string, init?: RequestInit): Promise<
   }
 }
 
+/** The user for whom the page was loaded. */
+export const shownUser = createStore<string | undefined>(undefined);
+
 export const buildPost = (body: object): RequestInit => ({
   method: 'POST',
-  headers: { 'content-type': 'application/json', [WRITE_HEADER]: '1' },
+  headers: {
+    'content-type': 'application/json',
+    [WRITE_HEADER]: '1',
+    [USER_HEADER]: encodeURIComponent(shownUser.get() ?? ''),
+  },
   body: JSON.stringify(body),
 });

@@ -1,9 +1,11 @@
-/** Who is signed in, and the namespace that the lists show. */
+/** Who is signed in. */
 import { createContext, use } from 'react';
 import type { ConsoleKind, Problem, SessionInfo } from '../../protocol.js';
 import { getJson, postJson } from './api.js';
+import { readClock } from './clock.js';
 import { withSessionLock } from './refresh.js';
-import { createPreference, createStore, useStore } from './store.js';
+import { shownUser } from './request.js';
+import { createStore, useStore } from './store.js';
 
 type SessionState =
   | { kind: 'loading'; problem?: Problem }
@@ -24,14 +26,36 @@ export const useSession = (): SessionInfo => use(SessionContext)!;
 export const useKind = (group: string, plural: string): ConsoleKind | undefined =>
   useSession().kinds.find((kind) => kind.group === group && kind.plural === plural);
 
+const EXPIRED: Problem = {
+  reason: 'SessionExpired',
+  message: 'Your session or its token has expired. Sign in again.',
+};
+/** Tabs share their cookies, so each follows when another signs in or out. */
+const tabs = new BroadcastChannel('session');
+
 /** Shows the sign-in form in place of the page, which keeps its address. */
-export const showSignIn = (problem?: Problem): void =>
-  session.set({ kind: 'signedOut', problem: problem?.reason === 'NotSignedIn' ? undefined : problem });
+export function showSignIn(problem?: Problem): void {
+  const before = session.get();
+  if (problem?.reason !== 'NotSignedIn') return session.set({ kind: 'signedOut', problem });
+  // The browser drops the cookie when the token expires. The clock may be a second behind.
+  const hasExpired = before.kind === 'signedIn' && readClock() + 2000 >= Date.parse(before.info.expires);
+  if (before.kind !== 'signedOut')
+    session.set({ kind: 'signedOut', problem: hasExpired ? EXPIRED : undefined });
+}
+
+function showUser(info: SessionInfo): void {
+  const before = shownUser.get();
+  // Nothing that the page has read or was told may pass to another user.
+  if (before !== undefined && before !== info.user) return location.replace(location.pathname);
+  shownUser.set(info.user);
+  if (session.get().kind !== 'signedIn') tabs.postMessage(info.user);
+  session.set({ kind: 'signedIn', info });
+}
 
 /** @param cause why a sign-in has just failed */
 export async function refreshSession(cause?: Problem): Promise<void> {
   const reply = await getJson<SessionInfo>('/api/session');
-  if (reply.ok) return session.set({ kind: 'signedIn', info: reply.value });
+  if (reply.ok) return showUser(reply.value);
   if (reply.status === 401) return showSignIn(cause ?? reply.problem);
   if (session.get().kind === 'signedIn') return;
   // While the issuer is down, the user may sign in another way or wait for the session to resume.
@@ -61,6 +85,9 @@ async function signInFromAddress(): Promise<void> {
 export function loadSession(): Promise<void> {
   // A link that is pasted into an open tab changes only the fragment.
   addEventListener('hashchange', () => location.hash.includes('code=') && void signInFromAddress());
+  tabs.addEventListener('message', ({ data }) => {
+    if (data !== shownUser.get() || session.get().kind !== 'signedIn') void refreshSession();
+  });
   setInterval(
     () => !document.hidden && session.get().kind === 'signedIn' && void refreshSession(),
     KEEP_ALIVE_MS,
@@ -73,11 +100,6 @@ export async function signOut(): Promise<Problem | undefined> {
   const reply = await withSessionLock(() => postJson('/api/sign-out', {}));
   if (!reply.ok) return reply.problem;
   showSignIn();
+  tabs.postMessage(undefined);
   return undefined;
 }
-
-const namespace = createPreference('namespace');
-export const selectNamespace = namespace.set;
-
-/** Undefined stands for all namespaces. */
-export const useNamespace = (): string | undefined => useStore(namespace) || undefined;

@@ -9,7 +9,11 @@ import { useSession } from '../state/session.js';
 import { Time } from './time.js';
 
 const EXCERPT_CHARACTERS = 400;
-const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
+/** One in quotes or after an equals sign may be a value, which must stay as it is. */
+const TIMESTAMP = /(?<=^|[\s(])(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d))(?![\w"])/;
+
+const withLocalTimes = (text: string): ReactNode[] =>
+  text.split(TIMESTAMP).map((part, index) => (index % 2 === 0 ? part : <Time key={index} at={part} />));
 
 /** A long text starts as an excerpt, so that it does not push the rest of the page away. */
 export function LongText({ text }: { text: string }): ReactNode {
@@ -18,7 +22,7 @@ export function LongText({ text }: { text: string }): ReactNode {
   const excerpt = cutText(text, EXCERPT_CHARACTERS, '…');
   return (
     <span className="long-text">
-      {isWhole ? text : excerpt}{' '}
+      {withLocalTimes(isWhole ? text : excerpt)}{' '}
       {excerpt !== text && (
         <button type="button" className="link" onClick={() => setWhole(!isWhole)}>
           {isWhole ? t.showLess : t.showAll}
@@ -27,10 +31,6 @@ export function LongText({ text }: { text: string }): ReactNode {
     </span>
   );
 }
-
-/** The value of a fact or a cell. */
-export const Value = ({ text }: { text: string }): ReactNode =>
-  TIMESTAMP.test(text) ? <Time at={text} /> : <LongText text={text} />;
 
 /** Any other scheme, such as `javascript:`, stays text (O10.11). */
 export const ExternalLink = ({ url, children }: { url: string; children: ReactNode }): ReactNode =>
