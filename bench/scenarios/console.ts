@@ -2,6 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { API_VERSION, GROUP } from '../../api/core/group.js';
+import { buildMoveDefinitions } from '../../api/plan/application/plans.js';
+import { sampleApplication } from '../../api/plan/testing/sample-applications.js';
 import { WRITE_HEADER } from '../../components/console/protocol.js';
 import type { TypedObject } from '../../kube/object.js';
 import { launchChromium } from '../../scripts/chromium.js';
@@ -20,8 +22,10 @@ const START = Date.parse('2026-01-01T00:00:00Z');
 /** The bridge is stopped and the objects are written directly, so that only the console and the API server work. */
 export const consoleScenario: Scenario = {
   name: 'console',
-  summary: 'the web console in Chromium: a long list, a large run, live updates, and many sessions',
+  summary:
+    'the web console in Chromium: the Overview, a long list, a large run, live updates, and many sessions',
   sizes: {
+    applications: { value: 1000, meaning: 'applications on the Overview' },
     plans: { value: 500, meaning: 'plans in the list' },
     actions: { value: 2000, meaning: 'actions of the large run' },
     executions: { value: 5000, meaning: 'executions that every session lists' },
@@ -43,6 +47,9 @@ export const consoleScenario: Scenario = {
           measurePages(bench, site, namespace),
         )),
         await withProgressStep(bench.progress, 'opening sessions', () => measureSessions(bench, site)),
+        await withProgressStep(bench.progress, 'opening the Overview', () =>
+          measureOverview(bench, site, namespace),
+        ),
       ];
     } finally {
       await site.kill();
@@ -117,21 +124,50 @@ const whenPainted = (page: Page, selector: string, text = ''): Promise<number> =
     check();
   })`);
 
-async function measurePages(bench: Bench, site: ConsoleProcess, namespace: string): Promise<Figure[]> {
+async function withPage<T>(site: ConsoleProcess, use: (page: Page) => Promise<T>): Promise<T> {
   const browser = await launchChromium();
   try {
     const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
     await page.goto(site.link('/account'));
     await page.locator('.shell').waitFor();
-    const load = async (path: string, selector: string): Promise<number> => {
-      const times: number[] = [];
-      while (times.length < LOADS) {
-        const begun = Date.now();
-        await page.goto(site.url + path);
-        times.push((await whenPainted(page, selector)) - begun);
-      }
-      return median(times);
-    };
+    return await use(page);
+  } finally {
+    await browser.close();
+  }
+}
+
+/** The median time from the navigation to the frame that shows the selector. */
+async function measureLoad(page: Page, url: string, selector: string): Promise<number> {
+  const times: number[] = [];
+  while (times.length < LOADS) {
+    await page.goto('about:blank');
+    const begun = Date.now();
+    await page.goto(url);
+    times.push((await whenPainted(page, selector)) - begun);
+  }
+  return median(times);
+}
+
+/** Each application has its two plans, which the Overview must not wait for. */
+async function measureOverview(bench: Bench, site: ConsoleProcess, namespace: string): Promise<Figure> {
+  const objects = repeat(bench.size('applications'), (index) => {
+    const sample = sampleApplication(`app-${index}`);
+    const application = { ...sample, metadata: { ...sample.metadata, namespace } };
+    const { plans } = buildMoveDefinitions(application);
+    return [application, ...plans].map((one) => ({
+      ...one,
+      metadata: { ...one.metadata, uid: randomUUID() },
+    }));
+  });
+  await bench.system.embedded?.seedEtcd(objects.flat() as TypedObject[]);
+  const value = await withPage(site, (page) => measureLoad(page, site.url, '.list a'));
+  return { name: 'Overview painted', value, unit: 'ms', better: 'lower' };
+}
+
+const measurePages = (bench: Bench, site: ConsoleProcess, namespace: string): Promise<Figure[]> =>
+  withPage(site, async (page) => {
+    const load = (path: string, selector: string): Promise<number> =>
+      measureLoad(page, site.url + path, selector);
     const runs = `/objects/${GROUP}/drplanexecutions/${namespace}`;
     const list = await load(`/lists/${GROUP}/drplans`, '.list a');
     await load(`${runs}/run-0`, '.timeline li');
@@ -146,10 +182,7 @@ async function measurePages(bench: Bench, site: ConsoleProcess, namespace: strin
       'large run, status write to screen, p95': percentile(large.delays, 95),
     };
     return Object.entries(figures).map(([name, value]) => ({ name, value, unit: 'ms', better: 'lower' }));
-  } finally {
-    await browser.close();
-  }
-}
+  });
 
 /** `busyMs` is the time that the page's main thread spends on one update. */
 async function measureUpdates(

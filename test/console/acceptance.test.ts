@@ -15,6 +15,7 @@ import { servers } from '../support/servers.js';
 import { repairStack } from '../support/stack-processes.js';
 import { http, openStack, unique, type Stack } from '../support/stack.js';
 import { createDrillNamespace, untilWaiting } from '../support/steering.js';
+import { tokenWithRoles } from '../support/tokens.js';
 import { button, operate, see, seePhase, signInWithToken, useBrowser } from './support/browser.js';
 import { startConsole, type ConsoleProcess } from '../../scripts/console-process.js';
 import { signInWithOidc, startIssuer } from './support/issuer.js';
@@ -70,16 +71,6 @@ const bind = (role: string, subjects: object[]) =>
     roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: role },
     subjects,
   });
-
-/** Creates a ServiceAccount with these ClusterRoles, and returns its token. */
-async function createToken(name: string, roles: string[], spec = {}): Promise<string> {
-  const { namespace } = stack;
-  await stack.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name } });
-  for (const role of roles) await bind(role, [{ kind: 'ServiceAccount', namespace, name }]);
-  const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec };
-  const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${name}/token`;
-  return (await stack.kube.raw<{ status: { token: string } }>({ method: 'POST', path, body })).status.token;
-}
 
 async function openAs(name: string, path: string): Promise<Page> {
   const page = await openPage({ ignoreHTTPSErrors: true });
@@ -228,7 +219,7 @@ it(
     const enabled: Record<string, string[]> = {};
     for (const [role, bound] of Object.entries(roles)) {
       const page = await openPage();
-      await signInWithToken(page, site.url, await createToken(role, bound));
+      await signInWithToken(page, site.url, await tokenWithRoles(stack, role, bound));
       await see(page, role, '.top');
       const as = ['-n', stack.namespace, '--as', `system:serviceaccount:${stack.namespace}:${role}`];
       const canI = async (check: string) =>
@@ -270,11 +261,11 @@ it("a token gets only its own permissions, not the kubeconfig's, and a foreign o
   await signInWithToken(
     page,
     site.url + path,
-    await createToken('foreign', [], { audiences: ['another-service'] }),
+    await tokenWithRoles(stack, 'foreign', [], { audiences: ['another-service'] }),
   );
   await see(page, 'its audience is the API server');
   // The chart's ServiceAccount has no binding either.
-  await signInWithToken(page, site.url + path, await createToken('unbound', []));
+  await signInWithToken(page, site.url + path, await tokenWithRoles(stack, 'unbound', []));
   await see(page, /unbound" cannot list resource "drplans"/);
 });
 

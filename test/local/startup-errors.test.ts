@@ -1,10 +1,12 @@
 /** Errors that a new user is likely to hit are reported clearly and once, and leave nothing behind. */
 import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { status } from '../../local/index.js';
+import { down, status, up } from '../../local/index.js';
 import { isRecordedProcessAlive } from '../../local/data/state.js';
 import type { ProcessRecord } from '../../local/data/state.js';
 import { kill, repairStack } from '../support/stack-processes.js';
@@ -79,6 +81,27 @@ describe('Ctrl-C during "up"', () => {
       await rm(dataDir, { recursive: true, force: true });
     }
   });
+});
+
+it('"up" chooses another port if a program takes one that it has chosen', async () => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'drover-port-'));
+  const other = createServer((socket) => socket.destroy());
+  const readPort = () => JSON.parse(readFileSync(join(dataDir, 'state.json'), 'utf8')).ports.apiserver;
+  const messages: string[] = [];
+  const progress = ({ message }: { message: string }) => {
+    messages.push(message);
+    if (message.includes('starting etcd') && !other.listening) other.listen(readPort(), '127.0.0.1');
+  };
+  try {
+    const { temporal, temporalNamespace } = servers;
+    await up({ dataDir, ephemeral: true, temporal, temporalNamespace, progress });
+    expect(messages).toContain('another program has taken a port; choosing a new one');
+    expect(readPort()).not.toBe((other.address() as AddressInfo).port);
+  } finally {
+    other.close();
+    await down({ dataDir, progress, graceMs: 0 });
+    await rm(dataDir, { recursive: true, force: true });
+  }
 });
 
 describe('"run"', () => {

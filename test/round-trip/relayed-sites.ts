@@ -8,7 +8,7 @@ import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.
 import { createClient } from '../../client/api/index.js';
 import { EXECUTION_TYPE } from '../../client/shared/executions.js';
 import { parseKubeconfig } from '../../local/kubeconfig.js';
-import { startRelay } from '../../local/network/relay.js';
+import { startRelay, type RelayFault } from '../../local/network/relay.js';
 import { SITES, type Site } from '../fuzz/application/events.js';
 import { startSecondCluster, type SecondCluster } from '../support/second-cluster.js';
 import { servers } from '../support/servers.js';
@@ -59,11 +59,11 @@ export async function connectSites(clusters: readonly SecondCluster[]) {
     lost,
     listRuns,
     readApplication,
-    setLost: async (site: Site, isLost: boolean): Promise<void> => {
+    setLost: async (site: Site, isLost: boolean, fault: RelayFault = 'refused'): Promise<void> => {
       if (isLost === lost.has(site)) return;
       lost[isLost ? 'add' : 'delete'](site);
       const relay = relays[SITES.indexOf(site)];
-      if (isLost) relay.fail('refused');
+      if (isLost) relay.fail(fault);
       else await relay.restore();
     },
     createApplication: async (spec: object, name = 'shop'): Promise<void> => {

@@ -50,12 +50,8 @@ export function buildApplicationView(
       'Inventory changed': inventory?.takenAt,
     }),
     links: [
-      ...spec.sites.flatMap((site) =>
-        toLinks(`Plan to ${site}`, 'DRPlan', movePlanName(metadata.name, site)),
-      ),
-      ...rejoining.flatMap((site) =>
-        toLinks(`Plan to rejoin ${site}`, 'DRPlan', rejoinPlanName(metadata.name, site)),
-      ),
+      ...spec.sites.flatMap((site) => toLinks('Plan', 'DRPlan', movePlanName(metadata.name, site))),
+      ...rejoining.flatMap((site) => toLinks('Rejoin plan', 'DRPlan', rejoinPlanName(metadata.name, site))),
       ...toLinks('Last execution', 'DRPlanExecution', move?.execution),
     ],
     tables: [

@@ -45,10 +45,8 @@ export function useBrowser(): OpenPage {
 }
 
 /** Waits until the page shows a text. */
-export const see = (page: Page, text: string | RegExp, within = 'body') =>
-  expect
-    .poll(async () => (await page.locator(within).allInnerTexts()).join('\n'), { timeout: PATIENCE_MS })
-    .toMatch(text);
+export const see = (page: Page, text: string | RegExp, within = 'body', timeout = PATIENCE_MS) =>
+  expect.poll(async () => (await page.locator(within).allInnerTexts()).join('\n'), { timeout }).toMatch(text);
 
 export const seePhase = (page: Page, phase: string | RegExp) => see(page, phase, '.page-title .badge');
 

@@ -95,7 +95,8 @@ export async function serveSampleConsole(initial: object[], settings: Partial<Co
       own === kind.kind &&
       apiVersion.startsWith(group) &&
       (namespace ?? metadata.namespace) === metadata.namespace &&
-      (name ?? metadata.name) === metadata.name;
+      (name ?? metadata.name) === metadata.name &&
+      metadata.labels?.[searchParams.get('labelSelector')?.replace('!', '')] === undefined;
     const isTable = headers.accept.includes('Table');
     const items = objects.filter(matches);
     if (path !== undefined) return items[0] ?? notFound(response);

@@ -6,9 +6,10 @@ import { mkdtemp, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BrowserContextOptions } from 'playwright-core';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { SAMPLE_NOW } from '../../../api/testing/sample-objects.js';
 import { useBrowser } from '../../console/support/browser.js';
+import { createLostSite } from '../../console/support/fleet-samples.js';
 import { sampleWorkflows } from '../../console/support/incident-samples.js';
 import { serveSampleConsole } from '../../console/support/sample-api.js';
 import { createSamples, listSamplePages } from '../../console/support/samples.js';
@@ -29,26 +30,27 @@ afterAll(() => site.close());
 async function takeScreenshots(
   options: BrowserContextOptions,
   files: [file: string, path: string][],
+  { link, url } = site,
 ): Promise<number> {
   const page = await openPage(options);
   await page.clock.setFixedTime(SAMPLE_NOW);
-  await page.goto(site.link());
+  await page.goto(link());
   await page.locator('.shell').waitFor();
   for (const [file, path] of files) {
-    await page.goto(site.url + path);
+    await page.goto(url + path);
     await page.locator('.shell:not(:has(.skeleton, [aria-busy=true])) h1').waitFor();
-    await page.screenshot({ path: file, fullPage: true });
+    await page.screenshot({ path: file, fullPage: url === site.url });
   }
   return Math.min(...(await Promise.all(files.map(async ([file]) => (await stat(file)).size))));
 }
 
-it('takes the screenshot of the Run page', async () => {
+it('takes the screenshot of the Overview, while a site with 1,000 applications is lost', async () => {
+  const fleet = await serveSampleConsole(createLostSite(1000));
+  onTestFinished(() => fleet.close());
   const images =
     process.env.DROVER_RECORD === '1' ? 'docs/images' : await mkdtemp(join(tmpdir(), 'console-'));
   // A blank page of this size compresses to a few kilobytes.
-  expect(await takeScreenshots({}, [[join(images, 'console.png'), listSamplePages().run]])).toBeGreaterThan(
-    20_000,
-  );
+  expect(await takeScreenshots({}, [[join(images, 'console.png'), '/']], fleet)).toBeGreaterThan(20_000);
 });
 
 const folder = process.env.DROVER_SCREENSHOTS ?? (await mkdtemp(join(tmpdir(), 'console-')));

@@ -106,7 +106,9 @@ async function pump(user: UserContext, name: string, { response, stop, ping }: C
     response.write(formatMessage({ ...message, topic: name }));
   try {
     const topic = parseTopic(name);
-    const location: Location = await user.kinds.locate(user.api, topic);
+    // The name of a group is that of a site, not of an object.
+    const address = topic.type === 'group' ? { ...topic, name: '' } : topic;
+    const location: Location = await user.kinds.locate(user.api, address);
     for await (const message of SOURCES[topic.type]({ user, topic, location, signal })) {
       // The API server's time is known once it has responded.
       if (message.type === 'snapshot') ping();

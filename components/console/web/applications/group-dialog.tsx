@@ -128,7 +128,7 @@ export function GroupDialog({
         {selection !== undefined && reply === undefined && <Loading />}
         {reply?.ok === false && <ProblemNotice problem={reply.problem} />}
         {reply?.ok === true && <Entries entries={entries} />}
-        {keys.length > 0 && inputs.map(field)}
+        {keys.length > 0 && inputs.length > 0 && <div className="abreast">{inputs.map(field)}</div>}
         <div className="operations">
           <button type="button" onClick={() => dialog.current?.close()}>
             {t.close}

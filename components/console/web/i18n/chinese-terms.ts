@@ -243,6 +243,7 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   'Queued runs': '排队的运行',
   'Last drift check': '上次漂移检查',
 
+  'Rejoin plan': '重新加入计划',
   'Half reverted': '回滚未完成',
   'Partly reverted': '部分回滚',
   'Last run failed': '上次执行失败',

@@ -20,6 +20,9 @@ const CLOCK_TONES: Readonly<Record<string, Tone>> = {
   Missed: 'failure',
 };
 
+/** Other values can be a user's text, which is never translated. */
+const WORD_FACTS = new Set(['Operation', 'Run mode']);
+
 /** During a run of a plan, its stages belong on the first screen, and its details below. */
 export const leadsWithProgress = ({ kind }: ConsoleKind, { steps }: ObjectState): boolean =>
   kind === 'DRPlanExecution' && steps.length > 0;
@@ -51,7 +54,13 @@ export function Details(): ReactNode {
     ...view.links.map(
       (link) => [t.term(link.label), <ObjectLink key="link" link={link} from={address} />] as const,
     ),
-    ...view.facts.map(({ label, value }) => [t.term(label), <LongText key="value" text={value} />] as const),
+    ...view.facts.map(
+      ({ label, value }) =>
+        [
+          t.term(label),
+          <LongText key="value" text={WORD_FACTS.has(label) ? t.term(value) : value} />,
+        ] as const,
+    ),
   ];
   return (
     facts.length + urls.length > 0 && (

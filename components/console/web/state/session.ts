@@ -37,8 +37,9 @@ const tabs = new BroadcastChannel('session');
 export function showSignIn(problem?: Problem): void {
   const before = session.get();
   if (problem?.reason !== 'NotSignedIn') return session.set({ kind: 'signedOut', problem });
-  // The browser drops the cookie when the token expires. The clock may be a second behind.
-  const hasExpired = before.kind === 'signedIn' && readClock() + 2000 >= Date.parse(before.info.expires);
+  // The browser drops the cookie when the token expires. It goes by its own clock, and that of the server may be a second behind.
+  const hasExpired =
+    before.kind === 'signedIn' && Math.max(readClock(), Date.now()) + 2000 >= Date.parse(before.info.expires);
   if (before.kind !== 'signedOut')
     session.set({ kind: 'signedOut', problem: hasExpired ? EXPIRED : undefined });
 }
