@@ -14,9 +14,9 @@ export function isTerminalExecution(phase: string | undefined): boolean {
   return phase === 'Succeeded' || phase === 'Failed' || phase === 'Cancelled' || phase === 'Canceled';
 }
 
-/** Whether a stage, workflow or action has ended. */
+/** Whether a stage, workflow or action has ended. Only its view can be Cancelled. */
 export function isTerminalItem(phase: string | undefined): boolean {
-  return phase === 'Succeeded' || phase === 'Failed' || phase === 'Skipped';
+  return phase === 'Succeeded' || phase === 'Failed' || phase === 'Skipped' || phase === 'Cancelled';
 }
 
 /** The allowed phase transitions. Any other transition is a bug or a stale write. */

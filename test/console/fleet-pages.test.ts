@@ -83,7 +83,7 @@ it('moves a site by keyboard, after it has shown what is left out and what may b
   expect(
     site
       .writes()
-      .map(({ body }) => JSON.parse(body).spec)
+      .map(({ body }) => (JSON.parse(body) as { spec: { planRef: string } }).spec)
       .sort((a, b) => a.planRef.localeCompare(b.planRef)),
   ).toMatchObject([
     { planRef: 'mail-to-site-b', runMode: 'Emergency', reason: 'power' },

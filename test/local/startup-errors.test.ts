@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { down, status, up } from '../../local/index.js';
 import { isRecordedProcessAlive } from '../../local/data/state.js';
-import type { ProcessRecord } from '../../local/data/state.js';
+import type { LocalState, ProcessRecord } from '../../local/data/state.js';
 import { kill, repairStack } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
@@ -86,7 +86,7 @@ describe('Ctrl-C during "up"', () => {
 it('"up" chooses another port if a program takes one that it has chosen', async () => {
   const dataDir = await mkdtemp(join(tmpdir(), 'drover-port-'));
   const other = createServer((socket) => socket.destroy());
-  const readPort = () => JSON.parse(readFileSync(join(dataDir, 'state.json'), 'utf8')).ports.apiserver;
+  const readPort = () => (JSON.parse(readFileSync(join(dataDir, 'state.json'), 'utf8')) as LocalState).ports.apiserver;
   const messages: string[] = [];
   const progress = ({ message }: { message: string }) => {
     messages.push(message);

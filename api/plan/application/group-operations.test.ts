@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { sampleApplication, sampleMove, whileSilent } from '../testing/sample-applications.js';
 import { at, sampleAction, sampleApproval, sampleStage } from '../testing/sample-runs.js';
+import type { DRPlanExecution } from '../types.js';
 import { listMovesFrom, withRuns } from './group.js';
-import { listGroupItems } from './group-operations.js';
+import { listGroupItems, type GroupItem, type GroupRequest } from './group-operations.js';
 import { withManualSteps } from './runbook.js';
+import type { DRApplication } from './schema.js';
 import { summarizeSites } from './sites.js';
 import { summarizeApplication } from './summary.js';
 
@@ -14,12 +16,12 @@ const GAP = {
   site: 'site-b',
   message: 'site-b lacks smtp',
 };
-const list = (applications, request, runs = [], from = 'site-a') =>
-  listGroupItems(withRuns(listMovesFrom(applications, from), runs), { from, ...request }, NOW);
-const describeAll = (items) => items.map(({ operation, text }) => `${operation ? '+' : '-'} ${text}`);
+const list = (applications: DRApplication[], request: object, runs: DRPlanExecution[] = [], from = 'site-a') =>
+  listGroupItems(withRuns(listMovesFrom(applications, from), runs), { from, ...request } as GroupRequest, NOW);
+const describeAll = (items: GroupItem[]) => items.map(({ operation, text }) => `${operation ? '+' : '-'} ${text}`);
 
 describe('the sites of many applications [O10.18]', () => {
-  const summarize = (applications, now = NOW) => summarizeSites(applications.map(summarizeApplication), now);
+  const summarize = (applications: DRApplication[], now = NOW) => summarizeSites(applications.map(summarizeApplication), now);
 
   it('are as their newest survey has found them', () => {
     const [before, during] = [sampleApplication('shop', {}, 100), sampleApplication('mail', whileSilent())];
@@ -66,7 +68,7 @@ describe('a request for a group [O10.19]', () => {
       `site-b has the data up to ${at(224)} (1m16s old, RPO 1m), and newer writes may be lost`,
       GAP.message,
     ]);
-    expect(items[0].operation.write.object.spec).toEqual({
+    expect(items[0].operation.write).toHaveProperty('object.spec', {
       planRef: 'mail-to-site-b',
       operationType: 'Execute',
       runMode: 'Emergency',

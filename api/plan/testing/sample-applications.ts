@@ -85,6 +85,7 @@ export function sampleMove(
     ],
     tolerated,
   );
+  Object.assign(stop.workflowExecutions![0]!, tolerated);
   const run = sampleExecution(
     {
       ...status,

@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
+import type { ViewModel } from '../../core/view/model.js';
 import { sampleApplication, sampleMove } from '../testing/sample-applications.js';
 import { at, sampleAction, sampleExecution, sampleStage } from '../testing/sample-runs.js';
 import { buildExecutionView } from '../view-model.js';
 import { fillParameters } from './fill-parameters.js';
 import { toRevertPreviewTable } from './revert-preview.js';
 
-const subjectsOf = ({ problems }) => problems.map(({ subject }) => subject);
+const subjectsOf = ({ problems }: ViewModel) => problems.map(({ subject }) => subject);
 const interrupted = (reason) => ({
   phase: 'Failed',
   reason,
@@ -19,7 +20,7 @@ it('names the silent site of an Emergency run, and its owed step once [O10.7]', 
     'The recovery is done, but site-a did not answer, so its steps are owed until it is back and caught up.',
   );
   expect(subjectsOf(view)).toEqual(['Action "stop-workloads" was skipped']);
-  expect(view.operations.find(({ label }) => label === 'Catch up').write.object.spec.repeatActions).toEqual([
+  expect(view.operations.find(({ label }) => label === 'Catch up').write).toHaveProperty('object.spec.repeatActions', [
     '*',
   ]);
 });

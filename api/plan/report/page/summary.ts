@@ -171,6 +171,7 @@ function actionsTile({ steps, nested = [], drill, preflight, execution }: RunRep
   const dryRun = drill?.coverage.dryRun ?? 0;
   const note = listCounts({
     failed: count('Failed'),
+    cancelled: count('Cancelled'),
     'checked by dry run': dryRun,
     skipped: count('Skipped') - dryRun,
     'retried after a failure': new Set(retried.map(({ parent }) => parent)).size,

@@ -57,7 +57,7 @@ describe('entries from status', () => {
       's/w: Running',
       's/w/a: Running',
       'web-1: cancel requested by Signal as ann because: wrong site',
-      's/w/a: Failed in 3s: Cancelled',
+      's/w/a: Cancelled in 3s',
       's/w: Failed in 4s',
       's: Failed in 4s',
       'web-1: Cancelled: wrong site',

@@ -71,7 +71,8 @@ export const whileUnavailable = (source: TopicSource): TopicSource =>
   async function* (request) {
     for (; ; await sleep(RETRY_MS, undefined, { signal: request.signal })) {
       try {
-        return yield* source(request);
+        yield* source(request);
+        return;
       } catch (error) {
         if (!(error instanceof HttpError) || error.reason !== UNAVAILABLE) throw error;
         yield { type: 'refused', problem: { reason: error.reason, message: error.message } };
