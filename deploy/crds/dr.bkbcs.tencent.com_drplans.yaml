@@ -61,6 +61,16 @@ spec:
           jsonPath: .status.conditions[?(@.type=="RecoveryReady")].status
           description: Result of the readiness checks
           priority: 1
+        - name: Emergency-Ready
+          type: string
+          jsonPath: .status.readiness.checks[?(@.name=="EmergencyReady")].status
+          description: Whether an Emergency run would work
+          priority: 1
+        - name: Readiness
+          type: string
+          jsonPath: .status.conditions[?(@.type=="RecoveryReady")].message
+          description: What the readiness checks have found
+          priority: 1
         - name: Newest-Operation
           type: string
           jsonPath: .status.executionHistory[0].operationType
