@@ -71,7 +71,7 @@ it('moves a site by keyboard, after it has shown what is left out and what may b
   await page.keyboard.press('ArrowDown');
   await see(
     page,
-    /Included: 4[^]*Left out: 2[^]*moving already[^]*at site-b already[^]*site-b has the data up to 1 Mar 2026[^]*would undo a move/,
+    /Included: 4[^]*Left out: 2[^]*moving already[^]*at site-b already[^]*site-b has the data up to Mar 1, 2026[^]*would undo a move/,
     'dialog',
   );
   await page.getByLabel(/^Reason/).pressSequentially('power');

@@ -148,7 +148,7 @@ export const CHINESE: Dictionary = {
   noSurvey: '上次切换之后，还没有应用读取过它。',
   activeHere: (count) => `${count} 个应用的活动站点`,
   alsoRunning: (count) => `另有 ${count} 个也在此运行`,
-  dataAge: '数据延迟',
+  dataAge: '检查时的数据延迟',
   noData: '无数据',
   checkSite: (site) => `检查 ${site}`,
   checkNow: '立即检查',

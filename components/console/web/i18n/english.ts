@@ -216,7 +216,7 @@ export const ENGLISH = {
   noSurvey: 'No application has read it since its last move.',
   activeHere: (count: number): string => `The active site of ${countOf(count, 'application')}`,
   alsoRunning: (count: number): string => `${count} more also run here`,
-  dataAge: 'Data age',
+  dataAge: 'Data age when checked',
   noData: 'No data',
   checkSite: (site: string): string => `Check ${site}`,
   checkNow: 'Check now',

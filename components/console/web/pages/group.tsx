@@ -158,7 +158,7 @@ function GroupTable({ rows }: { rows: readonly GroupRow[] }): ReactNode {
             <Link href={applicationPath(row)}>{row.name}</Link>
           </td>
           <td>
-            <Status tone={STAGES.get(row.stage) ?? 'idle'} phase={t.groupStages[row.stage]} />
+            <Status tone={STAGES.get(row.stage) ?? 'idle'} phase={t.groupStages[row.stage].replace(/^./, (first) => first.toUpperCase())} />
           </td>
           <td>{row.step}</td>
           <td>{row.run !== undefined && <Link href={runPath(row)}>{row.run}</Link>}</td>

@@ -47,9 +47,11 @@ export function Shell({ children }: { children: ReactNode }): ReactNode {
       <a className="skip" href="#content">
         {t.skipToContent}
       </a>
-      <Link href="/" className="home">
-        <Brand />
-      </Link>
+      <nav className="home" aria-label="Drover">
+        <Link href="/">
+          <Brand />
+        </Link>
+      </nav>
       <header className="top">
         <span className="cluster" title={cluster}>
           <small>{t.cluster}</small> {cluster}
