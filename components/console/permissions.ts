@@ -1,4 +1,5 @@
 /** Evaluates RBAC rules as the API server does, to decide which buttons are enabled (O10.8). */
+import { GROUP } from '../../api/core/group.js';
 import type { ViewPermission } from '../../api/core/view/model.js';
 import type { AccessRules } from './protocol.js';
 
@@ -20,3 +21,5 @@ export const findMissingPermissions = (
   access: AccessRules,
   permissions: readonly ViewPermission[],
 ): ViewPermission[] => (access.isIncomplete ? [] : permissions.filter((each) => !isGranted(access, each)));
+
+export const CREATE_RUNS = [{ group: GROUP, resource: 'drplanexecutions', verbs: ['create'] }];

@@ -93,6 +93,10 @@ it('moves a site by keyboard, after it has shown what is left out and what may b
   ]);
 });
 
+it('names the unfinished moves that have not stopped their old site [O10.19]', async () => {
+  await see(await open(pages.group), /wiki-dr\/wiki\s+Drover stops these at site-a only after/);
+});
+
 it('leads an Emergency run with one line, and has its stages on the first screen [O10.7]', async () => {
   const page = await open(pages.emergency, { viewport: { width: 1280, height: 600 } });
   await see(page, 'site-a did not answer', '.sentence');

@@ -61,8 +61,9 @@ it.each(['refused', 'silent'] as const)(
         await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
         await kube.create(workload('Deployment', name, 'web', index === 0 ? 2 : 0));
       }
-      await createApplication({ namespaces: [name], approvers }, name);
     });
+    // One after another, as `kubectl apply` creates them.
+    for (const name of names) await createApplication({ namespaces: [name], approvers }, name);
     const expectReplicas = async (...counts: number[]) => {
       for (const name of names)
         expect(await Promise.all(clusters.map(({ kube }) => readState(kube, name)))).toEqual(

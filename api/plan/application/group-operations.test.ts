@@ -16,12 +16,23 @@ const GAP = {
   site: 'site-b',
   message: 'site-b lacks smtp',
 };
-const list = (applications: DRApplication[], request: object, runs: DRPlanExecution[] = [], from = 'site-a') =>
-  listGroupItems(withRuns(listMovesFrom(applications, from), runs), { from, ...request } as GroupRequest, NOW);
-const describeAll = (items: GroupItem[]) => items.map(({ operation, text }) => `${operation ? '+' : '-'} ${text}`);
+const list = (
+  applications: DRApplication[],
+  request: object,
+  runs: DRPlanExecution[] = [],
+  from = 'site-a',
+) =>
+  listGroupItems(
+    withRuns(listMovesFrom(applications, from), runs),
+    { from, ...request } as GroupRequest,
+    NOW,
+  );
+const describeAll = (items: GroupItem[]) =>
+  items.map(({ operation, text }) => `${operation ? '+' : '-'} ${text}`);
 
 describe('the sites of many applications [O10.18]', () => {
-  const summarize = (applications: DRApplication[], now = NOW) => summarizeSites(applications.map(summarizeApplication), now);
+  const summarize = (applications: DRApplication[], now = NOW) =>
+    summarizeSites(applications.map(summarizeApplication), now);
 
   it('are as their newest survey has found them', () => {
     const [before, during] = [sampleApplication('shop', {}, 100), sampleApplication('mail', whileSilent())];
@@ -87,6 +98,20 @@ describe('a request for a group [O10.19]', () => {
     ]);
   });
 
+  it('does not go on with an emergency move as a planned one', () => {
+    const move = { execution: 'shop-to-site-b-k7d2m', startTime: at(250), unfinished: true };
+    const shop = sampleApplication('shop', { move });
+    const runs = [sampleMove(shop, { phase: 'Cancelled', completionTime: at(260) })];
+    expect(
+      ['Planned', 'Emergency'].flatMap((runMode) =>
+        describeAll(list([shop], { action: 'move', runMode }, runs)),
+      ),
+    ).toEqual([
+      '- Its unfinished move is an emergency move, so choose that mode to finish it.',
+      '+ Its unfinished move to site-b goes on.',
+    ]);
+  });
+
   it('approves one stage at a time', () => {
     const applications = ['data', 'traffic'].map((name) => sampleApplication(name));
     const runs = applications.map((one) => {
@@ -106,7 +131,7 @@ describe('a request for a group [O10.19]', () => {
     ]);
   });
 
-  it('checks one application, and those whose result may keep them from moving', () => {
+  it('checks the first application, and those whose result may keep them from moving', () => {
     const applications = [
       sampleApplication('shop'),
       sampleApplication('oldest', {}, 10),
@@ -114,7 +139,7 @@ describe('a request for a group [O10.19]', () => {
     ];
     expect(
       list(applications, { action: 'check' }).map(({ application }) => application.metadata.name),
-    ).toEqual(['oldest', 'mail']);
+    ).toEqual(['shop', 'mail']);
   });
 });
 

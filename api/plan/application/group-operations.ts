@@ -64,12 +64,14 @@ function listRequests(application: DRApplication, run: DRPlanExecution, request:
     });
 }
 
-/** One survey shows whether the sites answer. The others are only checked if that may change whether they can move. */
+/**
+ * One survey shows whether the sites answer. It is the first application's, so that the choice outlasts the dialog. The others are
+ * only checked if that may change whether they can move.
+ */
 function listChecks(moves: readonly Move[], now: number): GroupItem[] {
   const idle = moves
     .map(({ application }) => application)
-    .filter(({ status }) => status?.move?.running !== true)
-    .sort((a, b) => (a.status?.surveyedAt ?? '').localeCompare(b.status?.surveyedAt ?? ''));
+    .filter(({ status }) => status?.move?.running !== true);
   return idle
     .filter((one, index) => index === 0 || !isRecent(one.status?.surveyedAt, now) || listLastingGaps(one)[0])
     .map((application) => {
@@ -134,6 +136,8 @@ function findObstacle(
   if (silent.includes(to)) return `Its other site, ${to}, does not answer.`;
   if (runMode === 'Planned' && silent.includes(from))
     return `Only an emergency move can leave ${from}, which does not answer.`;
+  if (runMode === 'Planned' && next.kind === 'continue' && next.run.spec.runMode === 'Emergency')
+    return 'Its unfinished move is an emergency move, so choose that mode to finish it.';
   // A move that goes on depends on its own progress, and no survey runs during one.
   if (next.kind === 'continue' || next.spec.preempt === true) return undefined;
   if (!isRecent(application.status?.surveyedAt, now))

@@ -1,5 +1,6 @@
 import { errorMessage } from '../../../api/core/errors.js';
 import { KubeError } from '../../../kube/error.js';
+import { repeatIfReviewIsLate } from '../../../kube/late-webhook.js';
 import { forEachWithLimit } from '../../../runtime/concurrency.js';
 import { CliError } from './cli-error.js';
 import type { CommandContext } from './context.js';
@@ -15,7 +16,7 @@ export async function sendToEach<T, R>(
   const results: R[] = [];
   const sendOne = async (item: T): Promise<void> => {
     try {
-      results.push(await send(item));
+      results.push(await repeatIfReviewIsLate(() => send(item)));
     } catch (error) {
       if (!(error instanceof KubeError || error instanceof CliError)) throw error;
       terminal.out(`${terminal.outStyle.sign('Failed')} ${nameOf(item)}: ${oneLine(errorMessage(error))}`);

@@ -1,14 +1,16 @@
 /** One request for all applications of a site (O10.19). As for one object, the browser only selects among what it was shown. */
 import { GROUP, PLURALS } from '../../../../api/core/group.js';
 import { sha256 } from '../../../../api/core/sha256.js';
+import type { ViewOperation } from '../../../../api/core/view/model.js';
 import { listMovesFrom, withRuns } from '../../../../api/plan/application/group.js';
 import { listGroupItems, type GroupItem } from '../../../../api/plan/application/group-operations.js';
 import { APPLICATION_KIND_NAME } from '../../../../api/plan/application/names.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
 import { splitOutline } from '../../../../api/plan/continuation.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { repeatIfReviewIsLate } from '../../../../kube/late-webhook.js';
 import { mapWithLimit } from '../../../../runtime/concurrency.js';
-import { findMissingPermissions } from '../../permissions.js';
+import { CREATE_RUNS, findMissingPermissions } from '../../permissions.js';
 import type { AccessRules, GroupEntry, GroupOrder, GroupResult, GroupSelection } from '../../protocol.js';
 import { readCollection, toCollection } from '../cluster/follow.js';
 import { reviewRules } from '../cluster/identity.js';
@@ -26,36 +28,43 @@ export async function describeGroup(
   user: UserContext,
   exchange: Exchange,
 ): Promise<{ entries: GroupEntry[] }> {
-  const items = await readItems(user, parseSelection(await readJsonBody(exchange)));
-  const everywhere = await reviewRules(user.api, EVERYWHERE);
-  const reviews = new Map<string, Promise<AccessRules>>();
+  const findMissing = createPermissionCheck(user);
+  const items = await readItems(user, parseSelection(await readJsonBody(exchange)), findMissing);
   const describe = async (item: GroupItem): Promise<GroupEntry> => {
     const { application, text, risks, operation } = item;
     const { name, namespace = '' } = application.metadata;
     if (operation === undefined) return { name, namespace, text };
-    if (findMissingPermissions(everywhere, operation.permissions).length > 0) {
-      if (!reviews.has(namespace)) reviews.set(namespace, reviewRules(user.api, namespace));
-      const [missing] = findMissingPermissions(await reviews.get(namespace)!, operation.permissions);
-      if (missing !== undefined)
-        return {
-          name,
-          namespace,
-          text: `You need the verb ${missing.verbs.join(' or ')} on ${missing.resource}.`,
-        };
-    }
-    return { name, namespace, text, risks, key: keyOf(item) };
+    const missing = await findMissing(namespace, operation.permissions);
+    return missing === undefined
+      ? { name, namespace, text, risks, key: keyOf(item) }
+      : { name, namespace, text: `You need the verb ${missing.verbs.join(' or ')} on ${missing.resource}.` };
   };
   return { entries: await mapWithLimit(items, CONCURRENT_REQUESTS, describe) };
+}
+
+type Permissions = ViewOperation['permissions'];
+type PermissionCheck = (namespace: string, needed: Permissions) => Promise<Permissions[number] | undefined>;
+
+/** Finds a permission that the user lacks. One review serves a user whose role holds in all namespaces. */
+function createPermissionCheck({ api }: UserContext): PermissionCheck {
+  const reviews = new Map<string, Promise<AccessRules>>();
+  const find: PermissionCheck = async (namespace, needed) => {
+    if (!reviews.has(namespace)) reviews.set(namespace, reviewRules(api, namespace));
+    return findMissingPermissions(await reviews.get(namespace)!, needed)[0];
+  };
+  return async (namespace, needed) => (await find(EVERYWHERE, needed)) && find(namespace, needed);
 }
 
 /** It goes on if the browser leaves, and one refusal stops no other request. */
 export async function performGroup(user: UserContext, exchange: Exchange): Promise<GroupResult> {
   const order = parseOrder(await readJsonBody(exchange));
   const wanted = new Set(order.keys);
-  const items = (await readItems(user, order)).filter((item) => item.operation && wanted.has(keyOf(item)));
+  const items = (await readItems(user, order, createPermissionCheck(user))).filter(
+    (item) => item.operation && wanted.has(keyOf(item)),
+  );
   const outcomes = await mapWithLimit(items, CONCURRENT_REQUESTS, async (item) => {
     const { name, namespace = '' } = item.application.metadata;
-    const outcome = await send(user, item, order).catch((error: unknown) => ({
+    const outcome = await repeatIfReviewIsLate(() => send(user, item, order)).catch((error: unknown) => ({
       refusal: toHttpError(explainRefusal(error, [])).message,
     }));
     return { name, namespace, ...outcome };
@@ -92,7 +101,11 @@ function keyOf({ application, operation, run }: GroupItem): string {
 const locate = async (user: UserContext, plural: string, namespace: string | undefined): Promise<string> =>
   (await user.kinds.locate(user.api, { group: GROUP, plural, namespace, name: '' })).collection;
 
-async function readItems(user: UserContext, selection: GroupSelection): Promise<GroupItem[]> {
+async function readItems(
+  user: UserContext,
+  selection: GroupSelection,
+  findMissing: PermissionCheck,
+): Promise<GroupItem[]> {
   const { namespace, application, from } = selection;
   const read = async <T>(plural: string, reduce: (object: T) => T): Promise<T[]> =>
     (await readCollection(user.api, toCollection(await locate(user, plural, namespace), reduce))).items;
@@ -101,7 +114,13 @@ async function readItems(user: UserContext, selection: GroupSelection): Promise<
     read<DRPlanExecution>(PLURALS.DRPlanExecution, toSlimRun),
   ]);
   const selected = applications.filter(({ metadata }) => metadata.name === (application ?? metadata.name));
-  return listGroupItems(withRuns(listMovesFrom(selected, from), runs), selection, user.api.now());
+  const moves = withRuns(listMovesFrom(selected, from), runs);
+  if (selection.action !== 'check') return listGroupItems(moves, selection, user.api.now());
+  // Any one application can tell whether the site answers, so it must be one that the user may check.
+  const allowed = await mapWithLimit(moves, CONCURRENT_REQUESTS, async (move) =>
+    (await findMissing(move.application.metadata.namespace ?? '', CREATE_RUNS)) === undefined ? [move] : [],
+  );
+  return listGroupItems(allowed.flat().length > 0 ? allowed.flat() : moves, selection, user.api.now());
 }
 
 const badRequest = (needs: string): HttpError =>

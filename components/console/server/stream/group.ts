@@ -5,6 +5,8 @@ import { findStageOf, isApproval } from '../../../../api/plan/application/group-
 import type { Move } from '../../../../api/plan/application/next-move.js';
 import { readMoveProgress } from '../../../../api/plan/application/progress.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
+import { listActionStatuses } from '../../../../api/plan/status-actions.js';
+import { TOLERATED } from '../../../../api/plan/reasons/properties.js';
 import { isAutomaticCatchUp } from '../../../../api/plan/runs/automatic-catch-up.js';
 import { isCatchUp, listOwedSteps } from '../../../../api/plan/runs/owed-steps.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
@@ -16,6 +18,11 @@ import { requireApplications } from './applications.js';
 import { merge } from './merge.js';
 import { describeCause } from './runs.js';
 import { shorten, toRowMessage, type TopicRequest } from './source.js';
+
+const hasLeftOutStop = ({ status }: DRPlanExecution): boolean =>
+  listActionStatuses(status?.stageStatuses).some(
+    ({ type, reason }) => type === 'Workloads' && reason === TOLERATED,
+  );
 
 function toRow(move: Move): GroupRow {
   const { name, namespace = '' } = move.application.metadata;
@@ -30,7 +37,7 @@ function toRow(move: Move): GroupRow {
     namespace,
     stage: isCatchingUp ? 'moved' : stage,
     run: run.metadata.name,
-    owes: isCatchingUp || listOwedSteps(run).length > 0,
+    owes: isCatchingUp || (stage === 'moved' ? listOwedSteps(run).length > 0 : hasLeftOutStop(run)),
     approvals: waits.filter(isApproval).map((wait) => findStageOf(run, wait) ?? ''),
     step: running?.name,
     message:

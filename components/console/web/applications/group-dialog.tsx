@@ -21,6 +21,8 @@ export interface GroupSubject extends Pick<GroupSelection, 'action' | 'from' | '
   stage?: string | undefined;
   /** The site that is left does not answer. */
   isSilent?: boolean;
+  /** The mode then depends on the moves that have stopped, so none is proposed. */
+  hasUnfinished?: boolean;
 }
 
 const RUN_MODE: ViewInput = {
@@ -77,10 +79,12 @@ export function GroupDialog({
   const { cluster } = useSession();
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
-  const { isSilent = false, ...given } = subject;
+  const { isSilent = false, hasUnfinished = false, ...given } = subject;
   const { action, from, namespace, application } = given;
   // An Emergency run can lose data, so only a person chooses it.
-  const [draft, setDraft] = useState<Draft>(isSilent ? {} : { runMode: { text: 'Planned' } });
+  const [draft, setDraft] = useState<Draft>(
+    isSilent || hasUnfinished ? {} : { runMode: { text: 'Planned' } },
+  );
   const { runMode } = action === 'move' ? toInputs([RUN_MODE], draft) : {};
   const selection =
     action === 'move' && runMode === undefined ? undefined : ({ ...given, runMode } as GroupSelection);

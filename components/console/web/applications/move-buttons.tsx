@@ -1,15 +1,12 @@
 /** The requests for the open application. They are those of a group of one (O10.20). */
 import { useState, type ReactNode } from 'react';
-import { GROUP } from '../../../../api/core/group.js';
 import { isRecent } from '../../../../api/plan/application/sites.js';
-import { findMissingPermissions } from '../../permissions.js';
+import { CREATE_RUNS, findMissingPermissions } from '../../permissions.js';
 import { useText } from '../i18n/language.js';
 import { useObject } from '../object/context.js';
 import { useNow } from '../state/clock.js';
 import { GroupDialog, type GroupSubject } from './group-dialog.js';
 import { useApplications } from './use-applications.js';
-
-const CREATE = [{ group: GROUP, resource: 'drplanexecutions', verbs: ['create'] }];
 
 export function MoveButtons(): ReactNode {
   const t = useText();
@@ -22,7 +19,7 @@ export function MoveButtons(): ReactNode {
   const now = useNow(60_000);
   const [subject, setSubject] = useState<GroupSubject>();
   if (own === undefined) return undefined;
-  const isAllowed = access !== undefined && findMissingPermissions(access, CREATE).length === 0;
+  const isAllowed = access !== undefined && findMissingPermissions(access, CREATE_RUNS).length === 0;
   const common = {
     type: 'button',
     title: access === undefined || isAllowed ? undefined : t.missing('create', 'drplanexecutions'),
@@ -44,7 +41,15 @@ export function MoveButtons(): ReactNode {
           {...common}
           className={state === 'Silent' ? 'primary' : undefined}
           disabled={!isLive || !isAllowed || !(isOpen || isRecent(own.surveyedAt, now))}
-          onClick={() => setSubject({ ...selection, action: 'move', from, isSilent: state === 'Silent' })}
+          onClick={() =>
+            setSubject({
+              ...selection,
+              action: 'move',
+              from,
+              isSilent: state === 'Silent',
+              hasUnfinished: isOpen,
+            })
+          }
         >
           {t.moveTo(own.sites.find((site) => site.name !== from)?.name ?? '')}
         </button>

@@ -161,6 +161,8 @@ export const CHINESE: Dictionary = {
   noSuchSite: (site) => `这里没有应用使用站点 ${site}。`,
   movedOf: (moved, all, site) => `${all} 个应用中有 ${moved} 个已不在 ${site}。`,
   stopsOwed: (count, site) => `其中 ${count} 个尚未在那里停止，${site} 恢复响应后 Drover 会再次尝试。`,
+  notStoppedUntilFinished: (site) =>
+    `切换完成后，Drover 才会在 ${site} 停止这些应用。在此之前，只要 ${site} 恢复，它们就可能同时在两个站点运行。`,
   stopOwed: '原站点尚待停止。',
   awaitApproval: (count, stage) =>
     `${count} 个切换${stage === '' ? '等待批准后开始' : `在阶段“${stage}”等待批准`}。`,

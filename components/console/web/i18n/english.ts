@@ -231,6 +231,8 @@ export const ENGLISH = {
     `${moved} of ${countOf(all, 'application')} ${moved === 1 ? 'is' : 'are'} away from ${site}.`,
   stopsOwed: (count: number, site: string): string =>
     `${count} could not be stopped there yet, which Drover tries again when ${site} answers.`,
+  notStoppedUntilFinished: (site: string): string =>
+    `Drover stops these at ${site} only after their moves have finished. Until then, they can run at both sites whenever ${site} is up.`,
   stopOwed: 'The stop of the old site is owed.',
   awaitApproval: (count: number, stage: string): string =>
     `${countOf(count, 'move')} ${count === 1 ? 'waits' : 'wait'} for approval ${stage === '' ? 'to start' : `in stage "${stage}"`}.`,

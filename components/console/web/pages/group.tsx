@@ -7,6 +7,7 @@ import type { Tone } from '../../../../api/core/view/model.js';
 import { summarizeSites } from '../../../../api/plan/application/sites.js';
 import type { GroupRow } from '../../protocol.js';
 import { GroupDialog, type GroupSubject } from '../applications/group-dialog.js';
+import { Names } from '../applications/names.js';
 import { SiteFacts, SiteState } from '../applications/sites.js';
 import { APPLICATIONS, applicationPath, useApplications } from '../applications/use-applications.js';
 import { useText } from '../i18n/language.js';
@@ -66,7 +67,12 @@ export function GroupPage({ from }: { from: string }): ReactNode {
       {label}
     </button>
   );
-  const owing = rows.filter(({ owes }) => owes === true).length;
+  const unstopped = rows.filter(({ owes }) => owes === true);
+  const owing = unstopped.filter(({ stage }) => stage === 'moved').length;
+  // A move that is under way needs no warning while its old site is down.
+  const unfinished = unstopped.filter(({ stage }) =>
+    site?.answers === false ? stage === 'failed' || stage === 'cancelled' : stage !== 'moved',
+  );
   const approvals = groupBy(
     rows.flatMap(({ approvals = [] }) => [...new Set(approvals)]),
     (stage) => stage,
@@ -78,7 +84,11 @@ export function GroupPage({ from }: { from: string }): ReactNode {
           {site !== undefined && <SiteState site={site} />}
           <div className="operations">
             {count('failed', 'cancelled', 'not started') > 0 &&
-              button(t.moveRest, { action: 'move', isSilent: site?.answers === false })}
+              button(t.moveRest, {
+                action: 'move',
+                isSilent: site?.answers === false,
+                hasUnfinished: count('failed', 'cancelled') > 0,
+              })}
             {count('running', 'waiting') > 0 && button(t.cancelAll, { action: 'cancel' })}
           </div>
         </PageTitle>
@@ -92,6 +102,12 @@ export function GroupPage({ from }: { from: string }): ReactNode {
           <p className="sentence" role="status">
             {t.movedOf(count('moved'), rows.length, from)} {owing > 0 && t.stopsOwed(owing, from)}
           </p>
+          {unfinished.length > 0 && (
+            <Notice tone={site?.answers === false ? 'warning' : 'failure'}>
+              <Names applications={unfinished} />
+              <p>{t.notStoppedUntilFinished(from)}</p>
+            </Notice>
+          )}
           <Failures rows={rows.filter(({ stage }) => stage === 'failed')} />
           {[...approvals].map(([stage, { length }]) => (
             <section key={stage} className="decision waiting">
@@ -158,7 +174,10 @@ function GroupTable({ rows }: { rows: readonly GroupRow[] }): ReactNode {
             <Link href={applicationPath(row)}>{row.name}</Link>
           </td>
           <td>
-            <Status tone={STAGES.get(row.stage) ?? 'idle'} phase={t.groupStages[row.stage].replace(/^./, (first) => first.toUpperCase())} />
+            <Status
+              tone={STAGES.get(row.stage) ?? 'idle'}
+              phase={t.groupStages[row.stage].replace(/^./, (first) => first.toUpperCase())}
+            />
           </td>
           <td>{row.step}</td>
           <td>{row.run !== undefined && <Link href={runPath(row)}>{row.run}</Link>}</td>
