@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { sampleApplication, sampleMove, whileSilent } from '../testing/sample-applications.js';
 import { at, sampleAction, sampleApproval, sampleStage } from '../testing/sample-runs.js';
-import type { DRPlanExecution } from '../types.js';
+import type { DRPlan, DRPlanExecution } from '../types.js';
 import { listMovesFrom, withRuns } from './group.js';
 import { listGroupItems, type GroupItem, type GroupRequest } from './group-operations.js';
-import { withManualSteps } from './runbook.js';
+import { readMoveProgress } from './progress.js';
+import { findNextSite, withManualSteps } from './runbook.js';
 import type { DRApplication } from './schema.js';
 import { summarizeSites } from './sites.js';
 import { summarizeApplication } from './summary.js';
@@ -143,9 +144,41 @@ describe('a request for a group [O10.19]', () => {
   });
 });
 
+it.each([
+  ['created again', { creationTimestamp: at(280) }, { sites: undefined }],
+  [
+    'moved back by hand',
+    {},
+    { activeSite: 'site-b', move: { execution: 'shop-to-site-b-k7d2m', startTime: at(250) } },
+  ],
+])('moves an application that was %s after its last move [O12.17]', (_, metadata, status) => {
+  const sample = sampleApplication('shop', status, 290);
+  const shop = { ...sample, metadata: { ...sample.metadata, ...metadata } };
+  const runs = [sampleMove(shop, { phase: 'Succeeded', completionTime: at(260) })];
+  expect(describeAll(list([shop], { action: 'move', runMode: 'Emergency' }, runs))).toEqual([
+    '+ It moves to site-b.',
+  ]);
+  expect(readMoveProgress({ application: shop, to: 'site-b', runs }).stage).toBe('not started');
+});
+
+it.each([
+  [true, 'site-b'],
+  [false, 'site-a'],
+])(
+  'has the runbook of a move that is unfinished (%s), and otherwise of the next [O10.20]',
+  (unfinished, to) => {
+    const shop = sampleApplication('shop', {
+      activeSite: 'site-b',
+      move: { execution: 'first', startTime: at(0), unfinished },
+    });
+    const status = { executionHistory: [{ name: 'first', operationType: 'Execute' }] };
+    expect(findNextSite(shop, [{ metadata: { name: 'shop-to-site-b' }, status }] as DRPlan[])).toBe(to);
+  },
+);
+
 it('tells how to stop and start the workloads without Drover [O10.20]', () => {
   const steps = ['Workloads Stop', 'Workloads Start'].map((type) => ({ level: 'action', type }));
-  const commands = withManualSteps(sampleApplication('shop'), steps).map(({ listings }) =>
+  const commands = withManualSteps(sampleApplication('shop'), 'site-b', steps).map(({ listings }) =>
     listings[0].value.split('\n').filter((line) => !line.startsWith('#')),
   );
   expect(commands).toEqual([

@@ -1,7 +1,9 @@
 /** What one request for a group does to each of its applications, or why it leaves one out (O10.19). Pure. */
 import { groupDeadlineSeconds } from '../../core/start-deadline.js';
 import type { ViewOperation } from '../../core/view/model.js';
+import { findViewedCondition } from '../../core/view/parts.js';
 import { CHECK_READINESS_ANNOTATION } from '../readiness/names.js';
+import { isAutomaticCatchUp } from '../runs/automatic-catch-up.js';
 import { isOpenRun } from '../runs/links.js';
 import type { DRPlanExecution } from '../types.js';
 import { describeNewExecution } from '../view/new-execution.js';
@@ -38,7 +40,9 @@ export function listGroupItems(moves: readonly Move[], request: GroupRequest, no
   if (request.action === 'move') return listMoves(moves, request, now);
   return moves.flatMap((move) => {
     const run = findMoveRun(move);
-    return run === undefined || !isOpenRun(run) ? [] : listRequests(move.application, run, request);
+    // A catch-up stops the old site of a move that has finished.
+    const isMoving = run !== undefined && isOpenRun(run) && !isAutomaticCatchUp(run);
+    return isMoving ? listRequests(move.application, run, request) : [];
   });
 }
 
@@ -73,7 +77,7 @@ function listChecks(moves: readonly Move[], now: number): GroupItem[] {
     .map(({ application }) => application)
     .filter(({ status }) => status?.move?.running !== true);
   return idle
-    .filter((one, index) => index === 0 || !isRecent(one.status?.surveyedAt, now) || listLastingGaps(one)[0])
+    .filter((one, index) => index === 0 || needsCheck(one, now))
     .map((application) => {
       const { metadata, spec, status } = application;
       const planRef = movePlanName(metadata.name, findOtherSite(application, status?.activeSite ?? ''));
@@ -88,6 +92,11 @@ function listChecks(moves: readonly Move[], now: number): GroupItem[] {
       };
     });
 }
+
+const needsCheck = (application: DRApplication, now: number): boolean =>
+  !isRecent(application.status?.surveyedAt, now) ||
+  listLastingGaps(application).length > 0 ||
+  findViewedCondition(application.status, 'Ready')?.reason === 'ChecksFailed';
 
 type MoveRequest = Extract<GroupRequest, { action: 'move' }>;
 
@@ -140,6 +149,7 @@ function findObstacle(
     return 'Its unfinished move is an emergency move, so choose that mode to finish it.';
   // A move that goes on depends on its own progress, and no survey runs during one.
   if (next.kind === 'continue' || next.spec.preempt === true) return undefined;
+  if (application.status?.move?.running === true) return `It is moving to ${from}.`;
   if (!isRecent(application.status?.surveyedAt, now))
     return 'Its sites have not been checked lately, so check them first.';
   const [gap] = runMode === 'Planned' ? listLastingGaps(application) : [];

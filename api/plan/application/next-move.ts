@@ -3,7 +3,7 @@ import { buildContinuationSpec, checkContinuable } from '../continuation.js';
 import { earlierExecutionOf, hasStarted, isOpenRun, startedAt } from '../runs/links.js';
 import { hasRecovered } from '../runs/owed-steps.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../types.js';
-import { checkMove, isOvertaken, movePlanName } from './moves.js';
+import { checkMove, findOtherSite, findSiteState, isOvertaken, movePlanName } from './moves.js';
 import { canMoveAgain } from './runs.js';
 import type { DRApplication } from './schema.js';
 
@@ -51,7 +51,23 @@ export function findMoveRun(
 ): DRPlanExecution | undefined {
   const run = findLatest(runs.filter((one) => isReal(one) && counts(one)));
   const plan = movePlanName(application.metadata.name, to);
-  return run?.spec.planRef === plan && run.spec.operationType === 'Execute' ? run : undefined;
+  const leadsThere = run?.spec.planRef === plan && run.spec.operationType === 'Execute';
+  return leadsThere && !isOutdated(application, to, run) ? run : undefined;
+}
+
+/** A run says nothing about an application that was created after it, or that someone has since moved back by hand. */
+function isOutdated(application: DRApplication, to: string, run: DRPlanExecution): boolean {
+  const { metadata, status: { move, surveyedAt = '' } = {} } = application;
+  const end = Date.parse(run.status?.completionTime ?? '');
+  // A restored application is new too, but knows its last move.
+  if (end < Date.parse(metadata.creationTimestamp ?? '') && move?.execution !== run.metadata.name)
+    return true;
+  return (
+    hasRecovered(run) &&
+    end < Date.parse(surveyedAt) &&
+    findSiteState(application, to) === 'Stopped' &&
+    findSiteState(application, findOtherSite(application, to)) === 'Running'
+  );
 }
 
 export function decideNextMove(move: Move, { runMode, preempt, reason }: MoveRequest): NextMove {

@@ -1,18 +1,32 @@
 /** Adds to the runbook of a move the commands that stop and start the workloads without Drover (O10.20). Pure. */
 import type { ViewStep } from '../../core/view/model.js';
-import { findOtherSite } from './moves.js';
+import type { DRPlan } from '../types.js';
+import { findDestination, findOtherSite } from './moves.js';
 import type { DRApplication } from './schema.js';
 
 const LABEL = 'Without Drover';
 const KEDA = 'autoscaling.keda.sh';
 
-/** The site to which the next move leads. */
-export const findStandby = (application: DRApplication): string =>
-  findOtherSite(application, application.status?.activeSite ?? application.spec.sites[0] ?? '');
+/** The site to which the next move leads. An open move may have made it the active site already. */
+export function findNextSite(application: DRApplication, plans: readonly DRPlan[]): string {
+  const { move, activeSite = application.spec.sites[0] ?? '' } = application.status ?? {};
+  const isOpen = move?.running === true || move?.unfinished === true;
+  const plan = plans.find(({ status }) =>
+    status?.executionHistory?.some(
+      ({ name, operationType }) => name === move?.execution && operationType === 'Execute',
+    ),
+  );
+  const destination =
+    isOpen && plan !== undefined ? findDestination(application, plan.metadata.name) : undefined;
+  return destination ?? findOtherSite(application, activeSite);
+}
 
-/** @param steps the runbook of the plan that leads to the standby */
-export function withManualSteps(application: DRApplication, steps: readonly ViewStep[]): ViewStep[] {
-  const to = findStandby(application);
+/** @param steps the runbook of the plan that leads to that site */
+export function withManualSteps(
+  application: DRApplication,
+  to: string,
+  steps: readonly ViewStep[],
+): ViewStep[] {
   const from = findOtherSite(application, to);
   const texts: Record<string, string[]> = {
     'Workloads Stop': [

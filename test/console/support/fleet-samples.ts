@@ -69,7 +69,9 @@ export function createFleetSamples() {
     search,
     recovered,
     objects: [
-      ...['shop', 'mail'].map((name) => sampleApplication(name, whileSilent())),
+      sampleApplication('shop', whileSilent()),
+      // Its last survey was before the loss.
+      sampleApplication('mail', {}, 200),
       ...[search, billing, wiki, checkout, recovered],
       sampleMove(billing, {
         phase: 'Running',

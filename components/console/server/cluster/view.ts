@@ -6,7 +6,7 @@ import type { ViewModel, ViewOperation } from '../../../../api/core/view/model.j
 import { optionalText, readTextInput } from '../../../../api/core/view/parts.js';
 import { movePlanName } from '../../../../api/plan/application/moves.js';
 import { APPLICATION_TYPE } from '../../../../api/plan/application/names.js';
-import { findStandby, withManualSteps } from '../../../../api/plan/application/runbook.js';
+import { findNextSite, withManualSteps } from '../../../../api/plan/application/runbook.js';
 import type { DRApplication } from '../../../../api/plan/application/schema.js';
 import { TOLERATED } from '../../../../api/plan/reasons/properties.js';
 import { askLive } from '../../../../api/plan/runs/graph.js';
@@ -87,10 +87,11 @@ async function loadApplicationView(
   );
   const plans = found.filter((plan) => plan !== undefined);
   const view = buildView(application, { ...options, plans });
-  const next = plans.find(({ metadata }) => metadata.name === movePlanName(name, findStandby(application)));
+  const to = findNextSite(application, plans);
+  const next = plans.find(({ metadata }) => metadata.name === movePlanName(name, to));
   if (next === undefined || hasViewFailed(view)) return view;
   const { lookup, recentRuns } = await readPlanSources(next, read);
-  return { ...view, steps: withManualSteps(application, buildRunbook(next, lookup, recentRuns)) };
+  return { ...view, steps: withManualSteps(application, to, buildRunbook(next, lookup, recentRuns)) };
 }
 
 /** What the lead says of a run whose old site was silent. */

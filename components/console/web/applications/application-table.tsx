@@ -3,7 +3,11 @@ import { useMemo, type ReactNode } from 'react';
 import { Link } from 'wouter';
 import { parseDuration } from '../../../../api/core/duration.js';
 import type { Tone } from '../../../../api/core/view/model.js';
-import { isRecent, type ApplicationSummary } from '../../../../api/plan/application/sites.js';
+import {
+  isRecent,
+  type ApplicationSummary,
+  type SiteSummary,
+} from '../../../../api/plan/application/sites.js';
 import { formatGoDuration, toMs } from '../../../../api/plan/report/page/format.js';
 import { useText } from '../i18n/language.js';
 import { compare } from '../lists/rows.js';
@@ -26,11 +30,23 @@ const withAge = (one: ApplicationSummary, now: number): ApplicationSummary =>
     ? one
     : { ...one, headline: 'Not checked', tone: 'warning' };
 
+/** One application's survey finds a site silent minutes before those of the others do. */
+function withOutage(one: ApplicationSummary, silent: readonly string[]): ApplicationSummary {
+  const lost = one.sites.filter(({ name }) => silent.includes(name));
+  if (one.tone !== 'success' || lost.length === 0) return one;
+  if (lost.length > 1) return { ...one, headline: 'Cannot move', tone: 'failure' };
+  return lost[0]?.name === one.activeSite
+    ? { ...one, headline: 'Can move in an emergency', tone: 'failure' }
+    : { ...one, headline: 'No standby', tone: 'warning' };
+}
+
 export function ApplicationTable({
   all,
+  sites,
   now,
 }: {
   all: readonly ApplicationSummary[];
+  sites: readonly SiteSummary[];
   now: number;
 }): ReactNode {
   const t = useText();
@@ -38,14 +54,15 @@ export function ApplicationTable({
   const minute = Math.floor(now / 60_000);
   const rows = useMemo(() => {
     const words = filter.toLowerCase().split(/\s+/);
+    const silent = sites.flatMap(({ name, answers }) => (answers === false ? name : []));
     return all
-      .map((one) => withAge(one, minute * 60_000))
+      .map((one) => withOutage(withAge(one, minute * 60_000), silent))
       .filter(({ name, namespace, activeSite, headline }) => {
         const text = `${name} ${namespace} ${activeSite} ${t.phase(headline)}`.toLowerCase();
         return words.every((word) => text.includes(word));
       })
       .sort((a, b) => TONES.indexOf(a.tone) - TONES.indexOf(b.tone) || compare(a.name, b.name));
-  }, [all, filter, minute, t]);
+  }, [all, sites, filter, minute, t]);
   return (
     <Card title={t.kindTitle('DRApplication')}>
       <WindowedTable

@@ -37,6 +37,7 @@ export const CHINESE_EXPLANATIONS: Readonly<Record<string, string>> = {
   'It is at {} already.': '已经在 {}。',
   'Its unfinished move is an emergency move, so choose that mode to finish it.':
     '未完成的切换是紧急切换，请选择紧急模式来完成它。',
+  'It is moving to {}.': '正在切换到 {}。',
   'It is moving already.': '正在切换。',
   'Its other site, {}, does not answer.': '它的另一个站点 {} 没有响应。',
   'Only an emergency move can leave {}, which does not answer.': '{} 没有响应，因此只能紧急切换。',

@@ -149,7 +149,7 @@ export const CHINESE: Dictionary = {
   activeHere: (count) => `${count} 个应用的活动站点`,
   alsoRunning: (count) => `另有 ${count} 个也在此运行`,
   dataAge: '检查时的数据延迟',
-  noData: '无数据',
+  noData: '无需切换数据',
   checkSite: (site) => `检查 ${site}`,
   checkNow: '立即检查',
   moveTo: (site) => `切换到 ${site}`,

@@ -217,7 +217,7 @@ export const ENGLISH = {
   activeHere: (count: number): string => `The active site of ${countOf(count, 'application')}`,
   alsoRunning: (count: number): string => `${count} more also run here`,
   dataAge: 'Data age when checked',
-  noData: 'No data',
+  noData: 'No data to move',
   checkSite: (site: string): string => `Check ${site}`,
   checkNow: 'Check now',
   moveTo: (site: string): string => `Move to ${site}`,
@@ -265,7 +265,7 @@ export const ENGLISH = {
   sendingRequests: (count: number): string =>
     `Sending ${countOf(count, 'request')}. They go on if you close this page.`,
   sentRequests: (sent: number, all: number): string =>
-    `${sent} of ${countOf(all, 'request')} ${sent === 1 ? 'was' : 'were'} accepted.`,
+    `${sent} of ${countOf(all, 'request')} ${sent === 1 || all === 1 ? 'was' : 'were'} accepted.`,
   changedMeanwhile: (count: number): string =>
     `${count} changed after the dialog had opened, so nothing was sent for them.`,
 

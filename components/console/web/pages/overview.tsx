@@ -40,6 +40,7 @@ export function OverviewPage(): ReactNode {
   const { rows } = lists;
   const { live, all: applications } = useApplications(useNamespace());
   const now = useNow(60_000);
+  const sites = summarizeSites(applications, now);
   const card = (
     title: string,
     empty: string,
@@ -60,8 +61,8 @@ export function OverviewPage(): ReactNode {
       )}
       {applications.length > 0 && (
         <>
-          <Sites sites={summarizeSites(applications, now)} isLive={live?.outage === undefined} />
-          <ApplicationTable all={applications} now={now} />
+          <Sites sites={sites} isLive={live?.outage === undefined} />
+          <ApplicationTable all={applications} sites={sites} now={now} />
         </>
       )}
       <WhenListed lists={lists}>
