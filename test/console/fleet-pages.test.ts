@@ -58,10 +58,10 @@ it('moves a site by keyboard, after it has shown what is left out and what may b
   const page = await open('/');
   await see(page, /site-a\s+Not answering\s+Since .*\s+The active site of 5 applications/);
   expect(await page.locator('.list a').allInnerTexts()).toEqual([
-    'mail',
     'search',
-    'shop',
     'wiki',
+    'mail',
+    'shop',
     'checkout',
     'billing',
   ]);

@@ -292,9 +292,10 @@ it('shows a failover that no longer holds, and what its revert would do [S14.5] 
   await page.goto(site.url + pathOf(run));
   await button(page, 'Revert').click();
   await see(page, 'another client has changed data.active', 'dialog');
+  // In the order of the undo.
   expect(await page.locator('dialog tbody tr td:first-child').allInnerTexts()).toEqual([
-    'Conflict',
     'Delete',
+    'Conflict',
   ]);
   await saveScreenshots(page, 'revert-check');
 });

@@ -20,9 +20,10 @@ it('names the silent site of an Emergency run, and its owed step once [O10.7]', 
     'The recovery is done, but site-a did not answer, so its steps are owed until it is back and caught up.',
   );
   expect(subjectsOf(view)).toEqual(['Action "stop-workloads" was skipped']);
-  expect(view.operations.find(({ label }) => label === 'Catch up').write).toHaveProperty('object.spec.repeatActions', [
-    '*',
-  ]);
+  expect(view.operations.find(({ label }) => label === 'Catch up').write).toHaveProperty(
+    'object.spec.repeatActions',
+    ['*'],
+  );
 });
 
 it('offers no emergency to a run that is one [O10.17]', () => {
@@ -84,8 +85,8 @@ it('puts any value into the manifest of a runbook, and keeps what only a run kno
     { name: 'image', default: 'registry.example.com/web:2' },
     { name: 'note', default: "it's moved: now" },
   ];
-  const [{ resource }] = fillParameters({ parameters, actions: [{ resource: { manifest } }] }, {}, {});
-  expect(resource.manifest).toMatch(
+  const [action] = fillParameters({ parameters, actions: [{ resource: { manifest } }] }, {}, {});
+  expect((action as { resource: { manifest: string } }).resource.manifest).toMatch(
     /^image: "?registry.example.com\/web:2"?\nnote: "it's moved: now"\nid: {{ .outputs.a.values.id }}\n$/,
   );
 });

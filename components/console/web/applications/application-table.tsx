@@ -61,7 +61,12 @@ export function ApplicationTable({
         const text = `${name} ${namespace} ${activeSite} ${t.phase(headline)}`.toLowerCase();
         return words.every((word) => text.includes(word));
       })
-      .sort((a, b) => TONES.indexOf(a.tone) - TONES.indexOf(b.tone) || compare(a.name, b.name));
+      .sort(
+        (a, b) =>
+          TONES.indexOf(a.tone) - TONES.indexOf(b.tone) ||
+          Number(!a.message) - Number(!b.message) ||
+          compare(a.name, b.name),
+      );
   }, [all, sites, filter, minute, t]);
   return (
     <Card title={t.kindTitle('DRApplication')}>
