@@ -86,7 +86,8 @@ describe('Ctrl-C during "up"', () => {
 it('"up" chooses another port if a program takes one that it has chosen', async () => {
   const dataDir = await mkdtemp(join(tmpdir(), 'drover-port-'));
   const other = createServer((socket) => socket.destroy());
-  const readPort = () => (JSON.parse(readFileSync(join(dataDir, 'state.json'), 'utf8')) as LocalState).ports.apiserver;
+  const readPort = () =>
+    (JSON.parse(readFileSync(join(dataDir, 'state.json'), 'utf8')) as LocalState).ports.apiserver;
   const messages: string[] = [];
   const progress = ({ message }: { message: string }) => {
     messages.push(message);
