@@ -27,7 +27,7 @@ export const CONSOLE_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'components/console/web/ui/text.tsx',
-        from: '{isWhole ? text : excerpt}',
+        from: '{withLocalTimes(isWhole ? text : excerpt)}',
         to: '<span dangerouslySetInnerHTML={{ __html: isWhole ? text : excerpt }} />',
       },
     ],
