@@ -4,7 +4,7 @@ import type { ViewModel } from '../../core/view/model.js';
 import { findViewedCondition } from '../../core/view/parts.js';
 import { isAlive } from '../outage.js';
 import { hasUnknownEnd } from '../reasons/properties.js';
-import { isCatchUp, isOwed, listOwedSteps } from '../runs/owed-steps.js';
+import { hasRecovered, isCatchUp, isOwed, listOwedSteps } from '../runs/owed-steps.js';
 import { listActionStatuses } from '../status-actions.js';
 import type { DRPlanExecution, Unreachable } from '../types.js';
 import { hasEffects } from '../undo/effects.js';
@@ -32,9 +32,7 @@ export function describeLead(run: DRPlanExecution, parts: Parts): string | undef
   if (continuedBy !== undefined)
     return `Execution "${continuedBy.name}" has continued this run, and shows what is true now.`;
   if (spec.operationType === 'Revert' || isFencedDrill(run)) return undefined;
-  return status.phase === 'Succeeded' || isCatchUp(status)
-    ? describeRecovery(run, parts)
-    : describeFailure(run, parts);
+  return hasRecovered(run) ? describeRecovery(run, parts) : describeFailure(run, parts);
 }
 
 const nameAll = (targets: readonly Unreachable[]): string => [...new Set(targets.map(nameTarget))].join(', ');
